@@ -24,8 +24,10 @@ enum timing {
 	LONG, /* longer than a failover */
 	BRIEF,
 	AT_FIRST_START, /* brief, at an early sync of a program that starts during the run */
-	/* The following are for the second fault of a scenario. The first one then gets half of the time. */
+	/* The following are for the second fault of a scenario. The first one then gets half of the time or
+	   more. */
 	ALONGSIDE,
+	WITHIN, /* like ALONGSIDE, but ends before the first fault does */
 	BEFORE_END,
 	AFTERWARD,
 	AT_ACKNOWLEDGMENT, /* like BEFORE_END if no client can provide that trigger */
@@ -79,6 +81,8 @@ static const struct scenario {
 	{ "cut a follower off from the leader", { { GN_DRAWN_CUT, 0, LEADER_AND_FOLLOWER, LONG } } },
 	{ "step the leader's clock forward", { { GN_DRAWN_CLOCK, 2, LEADER, LONG } } },
 	{ "step a follower's clock forward", { { GN_DRAWN_CLOCK, 2, FOLLOWER, LONG } } },
+	/* A leader has had no time to step down, and cannot learn of its successor. */
+	{ "wake a leader that is cut off", { CUT_OFF_LEADER, { GN_DRAWN_PAUSE, 0, LEADER, WITHIN } } },
 	/* A lease outlives the election. */
 	{ "cut off the leader and step its clock", { CUT_OFF_LEADER, { GN_DRAWN_CLOCK, 3, LEADER, ALONGSIDE } } },
 	/* A log that has been overwritten is read from the disk. */
@@ -199,7 +203,7 @@ static gn_dur delay_of(const struct gn_space *s, const struct step *o, gn_dur le
 {
 	const bool waits = trigger_for(s, o, length).count;
 
-	if (o->timing == ALONGSIDE || (o->timing == AT_ELECTION && waits))
+	if (o->timing == ALONGSIDE || o->timing == WITHIN || (o->timing == AT_ELECTION && waits))
 		return MOMENT;
 	if (o->timing == AT_CATCH_UP)
 		return length + (waits ? 0 : MOMENT);
@@ -215,12 +219,13 @@ static void append_second(const struct gn_space *s, const struct step *o, struct
 {
 	struct gn_drawn_fault *first = faults->all;
 
-	set_duration(s, first, s->hold ?: first->duration / (o->timing == AT_ELECTION ? 4 : 6) * 3);
+	if (o->timing != WITHIN)
+		set_duration(s, first, s->hold ?: first->duration / (o->timing == AT_ELECTION ? 4 : 6) * 3);
 	stand_in.index += o->timing == AT_ELECTION;
 	const gn_dur length = first->duration;
 	struct gn_drawn_fault *second = append(s, o, stand_in, first->at + delay_of(s, o, length), faults);
 
-	set_duration(s, second, o->timing == ALONGSIDE ? length : length / 4);
+	set_duration(s, second, o->timing == ALONGSIDE ? length : length / 4 * (o->timing == WITHIN ? 3 : 1));
 	second->when = trigger_for(s, o, length);
 	if (o->timing == AT_CATCH_UP) /* an unknown number of writes, such as votes, precedes the catch-up */
 		second->when.count <<= stand_in.index;

@@ -433,7 +433,10 @@ static void a_live_hunt_opens_with_the_classic_scenarios(void **state GN_UNUSED)
 		       "  - {at: 3300ms, partition: [[r1, client]], for: 16700ms}\n");
 	assert_opening(&kills, "power off each node in turn",
 		       "  - {at: 6600ms, kill: r1, for: 800ms}\n  - {at: 13300ms, kill: r2, for: 800ms}\n");
-	assert_int_equal(kills.s->n_openings, 5);
+	assert_opening(&roles, "wake a leader that is cut off",
+		       "  - {at: 3300ms, cut: [{state: leader, within: 3s}, r], for: 13700ms}\n"
+		       "  - {at: 3350ms, pause: {state: leader, within: 3s}, for: 10200ms}\n");
+	assert_int_equal(kills.s->n_openings, 8);
 	assert_int_equal(none.s->n_openings + simulated.s->n_openings, 0);
 	for (size_t i = 0; i < roles.s->n_openings; i++)
 		assert_loads(&roles, &roles.s->openings[i].faults);
