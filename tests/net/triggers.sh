@@ -107,6 +107,15 @@ seen=$(rows events "SELECT ': only 1 of 2 events' FROM output JOIN node ON id = 
 has "the summary says how far it got" "$printed" "kill: n1 at .* had no effect: .*did not fire$seen"
 same "and no check passes" "$(rows events "SELECT count(*), sum(passed IS 1) FROM grade")" "1|0"
 
+cat >last.yaml <<'Y'
+network: {}
+nodes: [{name: n, count: 8, start: 1ms, command: sleep 0.$INDEX; echo bye; exec sleep 999}]
+schedule:
+Y
+for i in {1..8}; do echo "  - {at: 0s, when: {output: bye, node: n$i}, kill: n$i}"; done >>last.yaml
+gn run last.yaml -q -o last 2>/dev/null
+same "the line that triggers a kill is kept" "$(rows last "SELECT count(*) FROM output WHERE line = 'bye'")" 8
+
 cat >late.yaml <<'Y'
 network: {}
 duration: 200ms

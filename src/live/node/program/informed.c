@@ -439,8 +439,11 @@ static void handle_line(const struct gn_line_buffer *l, const struct gn_buffered
 		find_events(k, line, &s, k->informed && from_file == (k->program->informed_file != NULL));
 	if (from_file)
 		return;
-	if (line->state != GN_LINE_UNFINISHED)
+	if (line->state != GN_LINE_UNFINISHED) {
+		/* The line is saved first, because it may fire a trigger that kills this process. */
+		gn_program_output_add(&k->output, stream, line->text, line->n, line->t);
 		gn_state_watchers_match_line(k, &s, line->t);
+	}
 	if (is_new && k->probing && k->ready && gn_pattern_find(k->ready, &s))
 		gn_supervisor_notify_ready(k);
 	if (line->state == GN_LINE_UNFINISHED)
@@ -448,7 +451,6 @@ static void handle_line(const struct gn_line_buffer *l, const struct gn_buffered
 	gn_triggers_count_line(&s, line->t);
 	if (k->maelstrom && stream == GN_STREAM_STDOUT && !line->continued)
 		gn_maelstrom_handle_line(k->maelstrom, line->text, line->n);
-	gn_program_output_add(&k->output, stream, line->text, line->n, line->t);
 }
 
 /* Read once from the pipe for stdout (@i is 0) or stderr (1). The supervisor keeps the write ends open, so
