@@ -154,6 +154,8 @@ def defaults(args):
             for pattern in tuning:
                 text, n = re.subn(pattern, "", text, flags=re.DOTALL)
                 assert n == 1, pattern
+            if args.controls:  # With etcd3, Patroni 3.0.2 loses commits in any mode; see docs/hunts.md.
+                text = text.replace("etcd3: {", "etcd: {").replace("exec etcd ", "exec etcd --enable-v2 ")
             Path(copy, file).write_text(text)
             results += [hunt_for_bug(args, name, Path(copy, file), "schedule=[]",
                                      control if args.controls else bug, seed=seed) for seed in args.seeds]
