@@ -99,7 +99,7 @@ FUZZERS  := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/*.c)))
 FUZZ_OBJ := $(patsubst %.c,build/fuzz/%.o,src/store/capture/packet_text.c src/store/capture/pcapng.c \
 	src/report/export/miminet_label.c src/remote/job/outcome_json.c src/live/shaper/frame.c \
 	src/live/node/exchange/resp.c src/image/config.c src/image/manifest.c \
-	src/live/shaper/address_keys.c src/live/usage/flows.c src/live/usage/tcp_events.c \
+	src/live/shaper/address_keys.c src/live/features/usage/flows.c src/live/features/usage/tcp_events.c \
 	src/live/shaper/tunnel/datagram.c src/live/shaper/tunnel/packing.c tests/sanitizers.c \
 	$(filter $(patsubst %,src/%/%,util proto plugin config workload link topo import history),$(SRC)))
 FUZZ_CC = clang $(LANGUAGE_FLAGS) -O1 $(CFLAGS) -fno-sanitize-recover=all -fsanitize=address,undefined

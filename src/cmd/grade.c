@@ -5,7 +5,7 @@
 
 #include "cmd/cmd.h"
 #include "import/miminet/miminet.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "topo/load/examples.h"
 #include "topo/load/submission.h"
 #include "report/grades.h"

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
-#include "live/capture/manual_capture.h"
+#include "live/features/capture/manual_capture.h"
 #include "live/control/path_probe.h"
 #include "live/net/services/dhcp.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "remote/batch/spool.h"
 #include "util/version.h"
 

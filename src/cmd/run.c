@@ -3,8 +3,8 @@
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"
-#include "live/run/start.h"
-#include "live/run/test_command.h"
+#include "live/roles/start.h"
+#include "live/roles/test_command.h"
 #include "remote/agent/coordinator.h"
 #include "report/junit.h"
 #include "sim/simulated_run.h"

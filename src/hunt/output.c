@@ -6,7 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "report/junit.h"
 #include "report/numbers.h"
 #include "store/judgment.h"

@@ -8,7 +8,7 @@
 
 #include "config/units.h"
 #include "live/node/container/container.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "metrics/evidence.h"
 #include "topo/client.h"
 #include "topo/hunt.h"

@@ -14,7 +14,7 @@
 
 #include "hunt/watch.h"
 #include "live/checks/bounds.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "sim/simulated_run.h"
 #include "metrics/derive.h"
 #include "store/gaps.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "live/checks/bounds.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "metrics/derive.h"
 #include "study/outcome.h"
 #include "topo/load/inputs.h"

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "live/node/container/container.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "store/curves.h"
 #include "metrics/derive.h"
 #include "metrics/metrics.h"

@@ -7,7 +7,7 @@
 #include <linux/if_ether.h>
 #include <string.h>
 
-#include "live/usage/tcp_events.h"
+#include "live/features/usage/tcp_events.h"
 #include "topo/load/load.h"
 
 enum { HEADER = 4, PACKET_BYTES = 100 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* conclude TOPOLOGY DIRECTORY...: derive the tables and judge the checks of runs whose rows a test has
  * written. */
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "topo/load/load.h"
 
 int main(int argc, char **argv)

@@ -22,7 +22,7 @@ enum gn_message_type {
 
 	/* From the guest, always its first message: string version, string kernel release. */
 	GN_MESSAGE_HELLO,
-	/* To the guest: the run to execute, as a struct gn_guest_job (live/run/roles.h). */
+	/* To the guest: the run to execute, as a struct gn_guest_job (live/roles/roles.h). */
 	GN_MESSAGE_JOB,
 	/* From the guest: the bytes of a struct gn_status. */
 	GN_MESSAGE_STATUS,
@@ -104,7 +104,7 @@ enum gn_message_type {
 	GN_MESSAGE_FILES,
 	GN_MESSAGE_IMAGES,
 	GN_MESSAGE_PLACEMENT,
-	/* live/run: the stages of a run. */
+	/* live/roles: the stages of a run. */
 	GN_MESSAGE_TUNNELS,
 	GN_MESSAGE_BARRIER,
 	GN_MESSAGE_READY,
@@ -130,8 +130,8 @@ enum gn_message_type {
 	GN_MESSAGE_COMMAND_REPORT,
 	GN_MESSAGE_RELEASE,
 	GN_MESSAGE_EVENT,
-	GN_MESSAGE_TARGETS, /* live/emulation/targets.c */
-	/* live/capture and live/checks. */
+	GN_MESSAGE_TARGETS, /* live/phases/targets.c */
+	/* live/features/capture and live/checks. */
 	GN_MESSAGE_TAP,
 	GN_MESSAGE_TAP_RECORDS,
 	GN_MESSAGE_CHECK,

@@ -10,7 +10,7 @@
 #ifndef GN_LIVE_DISTRIBUTED_TAPS_H
 #define GN_LIVE_DISTRIBUTED_TAPS_H
 
-#include "live/capture/manual_capture.h"
+#include "live/features/capture/manual_capture.h"
 #include "live/channel/dispatcher.h"
 
 /* The messages through which the coordinator captures packets on the links of its agents. */

@@ -3,7 +3,7 @@
 #ifndef GN_LIVE_FAULTS_INJECTOR_H
 #define GN_LIVE_FAULTS_INJECTOR_H
 
-#include "live/capture/manual_capture.h"
+#include "live/features/capture/manual_capture.h"
 #include "live/faults/faults.h"
 #include "live/shaper/shaper.h"
 #include "store/fault_log.h"

@@ -12,7 +12,7 @@
 #include "live/node/container/container.h"
 #include "live/process/cgroups.h"
 #include "live/shaper/tunnel/tunnels.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "remote/agent/delivery.h"
 #include "remote/job/job.h"
 #include "sim/sim.h"

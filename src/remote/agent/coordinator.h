@@ -3,7 +3,7 @@
 #ifndef GN_REMOTE_AGENT_COORDINATOR_H
 #define GN_REMOTE_AGENT_COORDINATOR_H
 
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "remote/agent/engine.h"
 
 /* Like gn_live_run(), but on the machines of @engine. @t is the topology of both options, and receives its

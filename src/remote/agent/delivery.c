@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 
 #include "live/node/container/container.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "plugin/plugin.h"
 #include "remote/job/job.h"
 #include "topo/container.h"

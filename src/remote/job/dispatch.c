@@ -6,7 +6,7 @@
 
 #include "hunt/batch.h"
 #include "live/node/container/container.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "remote/job/job.h"
 #include "remote/job/outcome_json.h"
 #include "store/directory.h"

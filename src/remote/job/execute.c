@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 
 #include "live/node/container/container.h"
-#include "live/run/start.h"
+#include "live/roles/start.h"
 #include "plugin/plugin.h"
 #include "remote/job/envelope.h"
 #include "remote/job/job.h"

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * The client process, which sends the requests of one instance of an entry of `clients:`, and the state that
+ * client.c, verify.c and workload.c share.
+ */
+#ifndef GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H
+#define GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H
+
+#include "live/features/clients/process/values.h"
+#include "live/node/enter.h"
+#include "live/node/exchange/exchange.h"
+#include "live/node/mounts.h"
+#include "live/node/shared.h"
+#include "topo/client.h"
+
+/*
+ * The client process: one instance of an entry of `clients:`. It is the init process of a PID namespace in
+ * the node's sandbox. It is an instrument, so faults do not stop it, and the node's limits do not apply.
+ *
+ * It talks to the main process over a SOCK_SEQPACKET socket. It receives single orders, and sends batches of
+ * records. It has the privileges of its commands, so the main process validates the records.
+ */
+
+/* The targets of a client that are in the state that it follows, by their index in the plan. */
+struct gn_target_set {
+	uint8_t bits[GN_CLIENT_TARGETS_MAX / 8];
+};
+
+struct gn_client_order {
+	enum {
+		GN_CLIENT_BEGIN,  /* the run starts at .t */
+		GN_CLIENT_FINISH, /* the run ended at .t: finish the requests, read the values back, and exit
+				   */
+		GN_CLIENT_READ_REPLICAS, /* follows GN_CLIENT_FINISH: the other clients of the history are
+					    silent from .t on */
+		GN_CLIENT_ABORT,	 /* report the requests in flight as unfinished, and exit */
+		GN_CLIENT_FOLLOW,	 /* .in_state has changed */
+	} type;
+	struct gn_target_set in_state;
+	gn_time t; /* CLOCK_MONOTONIC */
+	/* GN_CLIENT_READ_REPLICAS comes with a file that has the gn_value_id() of each add that the other
+	 * clients of the history have acknowledged. This is their number, or SIZE_MAX if some are unknown. */
+	size_t n_adds;
+};
+
+enum gn_client_record_type {
+	GN_CLIENT_READY,     /* the first record; .text is empty, or says why the client cannot run */
+	GN_CLIENT_ALIVE,     /* sent regularly when there is nothing else to send */
+	GN_CLIENT_REQUEST,   /* a request has a result; .text is its detail */
+	GN_CLIENT_LOST,	     /* the read-back did not find an acknowledged request's value */
+	GN_CLIENT_VERDICT,   /* the read-back or the final reads are over; .text is empty, or says why in vain
+			      */
+	GN_CLIENT_TEXT,	     /* .text is a part of the next operation's value */
+	GN_CLIENT_OPERATION, /* .number is its key, .latency its length, and .text the rest of its value */
+	GN_CLIENT_DOUBT,     /* .text says why the reply to a read could not be interpreted */
+	GN_CLIENT_WAITING,   /* .text says why the values are read again at the end */
+	GN_CLIENT_DONE,	     /* the last record */
+	GN_CLIENT_FAILED,    /* the last record instead; .text is gn_session.failure */
+};
+
+enum gn_operation_outcome {
+	GN_OPERATION_OK,
+	GN_OPERATION_FAILED,
+	GN_OPERATION_REJECTED,
+	GN_OPERATION_UNKNOWN
+};
+
+struct gn_client_record {
+	uint8_t type;	  /* enum gn_client_record_type */
+	uint8_t outcome;  /* enum gn_exchange_outcome, or enum gn_operation_outcome */
+	uint8_t unsent;	  /* 1: the client itself was unable to send the request */
+	uint8_t rejected; /* 1: the request was a cas whose comparison failed */
+	uint32_t number;  /* of the request, from 0; for GN_CLIENT_VERDICT, the number of unverified values */
+	uint32_t target;  /* a node, or GN_NONE */
+	gn_dur latency;
+	gn_dur connect;			   /* as in struct gn_exchange_result */
+	gn_dur lateness_p99, lateness_max; /* GN_CLIENT_DONE: of the client itself */
+	struct {
+		gn_time t; /* since the start of the run */
+		uint32_t round;
+		uint8_t function; /* enum gn_workload_function; a workload's request has it too */
+		char expected[GN_VALUE_TEXT_SIZE];
+	} operation;
+	char text[GN_DETAIL_TEXT + 56];
+};
+
+/* The file in the node's directory with the standard error of the driver of the client %s. */
+#define GN_DRIVER_LOG "driver-%s.log"
+
+enum { GN_CLIENT_BATCH = 40, GN_REPLY_MAX = 1 << 20 /* bytes that `expect` sees */ };
+
+/* Return the planned time of a request, since the start of the run. The instances of a client are spread
+ * evenly over the interval. */
+static inline gn_time gn_client_planned(const struct gn_client_plan *c, uint32_t instance, uint32_t number)
+{
+	return c->start + (instance - c->first) * c->interval / c->n_nodes + number * c->interval;
+}
+
+struct gn_client_process_options {
+	const struct gn_topology *topology;
+	const struct gn_client_plan *plan;
+	uint32_t instance, node;
+	struct gn_enter enter;
+	const char *result_dir; /* absolute */
+	int socket;
+	int parent; /* pidfd */
+};
+
+/* Call this in a new process that has all signals blocked and no open descriptors other than /dev/null and
+ * those in @o. Return: the exit status for the process. */
+int gn_client_process_main(const struct gn_client_process_options *o);
+
+/* An acknowledged write. */
+struct gn_acknowledgment {
+	gn_dur latency;
+	uint32_t number, target;
+	bool found; /* by the read-back */
+};
+
+struct gn_client {
+	const struct gn_client_process_options *o;
+	const struct gn_client_plan *plan;
+	struct gn_event_loop loop;
+	struct gn_session session;
+	struct gn_exchanger *requests;			      /* NULL with a workload */
+	struct gn_workload *workload;			      /* NULL without `model` */
+	struct gn_exchanger *exchangers[GN_CLIENT_EXCHANGES]; /* all of the process */
+	uint32_t n_exchangers;
+	struct gn_read_back *read_back; /* NULL without `verify` */
+	struct gn_timer next;		/* the next request */
+	gn_time start, end;		/* of the run, and of the requests; CLOCK_MONOTONIC */
+	uint32_t sent;			/* number of the next request */
+	uint32_t failovers;		/* selects the current target */
+	uint32_t *order;		/* the indexes of the plan's targets, in failover order */
+	struct gn_target_set in_state;
+	uint32_t in_flight, in_flight_max;	/* requests of the timetable */
+	uint64_t lateness[GN_LATENESS_BUCKETS]; /* of the requests */
+	gn_dur lateness_max; /* of a request, or of any timer while requests are in flight */
+	struct gn_acknowledgment *writes;
+	size_t n_writes, cap_writes;
+	bool has_reported_wait;
+	bool out_of_memory; /* a record or an acknowledgment is missing */
+	struct gn_client_record *queue;
+	size_t n_queued, cap_queued, n_delivered;
+};
+
+/* ---- client.c ---- */
+
+/* Queue a record for the main process. */
+void gn_client_report(struct gn_client *c, const struct gn_client_record *r);
+
+/* Tell the user, once, why the end of the run may take until @deadline. */
+void gn_client_report_wait(struct gn_client *c, gn_time deadline, const char *fmt, ...) GN_PRINTF(3, 4);
+
+/* Create an exchanger in the client's node and event loop, which @o need not name. */
+int gn_client_exchanger(struct gn_client *c, struct gn_exchanger_options o, struct gn_exchanger **ret,
+			struct gn_err *err);
+
+/* Report the @result that the request of the timetable with @tag had at the time @now, and fail over if need
+ * be. */
+void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
+			enum gn_workload_function function, const struct gn_exchange_result *result,
+			gn_time now);
+
+/* The variables of one request. The struct must not be moved. */
+struct gn_request_variables {
+	struct gn_named_text all[7]; /* ended by a NULL name, with room for those of a workload */
+	struct gn_node_variables target;
+	char value[GN_VALUE_TEXT_SIZE];
+};
+
+/* Set the variables for the request @number to the current target. */
+void gn_client_variables(const struct gn_client *c, uint32_t number, struct gn_request_variables *ret);
+void gn_client_variables_for(const struct gn_client *c, uint32_t number, uint32_t target,
+			     struct gn_request_variables *ret);
+
+/* Start an exchange for the request @number with the current target. */
+void gn_client_start(struct gn_client *c, struct gn_exchanger *x, uint32_t number, uint32_t tag,
+		     gn_time deadline);
+
+/* The tag that on_done() receives has the tag of gn_client_start() in its low half, and the number of
+ * failovers before the exchange in its high half. */
+static inline uint32_t gn_failovers_of(uint64_t tag)
+{
+	return (uint32_t)(tag >> 32);
+}
+
+/* Move on to the next target, unless the client has done so since it started the exchange with @tag. */
+static inline void gn_client_fail_over(struct gn_client *c, uint64_t tag)
+{
+	c->failovers += gn_failovers_of(tag) == c->failovers;
+}
+
+/* ---- targets.c ---- */
+
+/* Order the targets, and choose the first one. */
+void gn_client_order_targets(struct gn_client *c);
+
+/* Return the node to which requests go after @failovers failovers, or GN_NONE if it is unknown. */
+uint32_t gn_client_target(const struct gn_client *c, uint32_t failovers);
+
+/* Move on to the next target that is in the followed state, unless the current one is, or none. */
+void gn_client_seek_state(struct gn_client *c);
+
+/* Take note of a change of the targets' states, and choose the target again. */
+void gn_client_follow(struct gn_client *c, const struct gn_target_set *in_state);
+
+/* ---- prepare.c ---- */
+
+/* Run the event loop until the client can send requests. Its exchangers must exist. */
+int gn_client_prepare(struct gn_client *c, struct gn_err *err);
+
+/* ---- verify.c ---- */
+
+int gn_read_back_open(struct gn_client *c, struct gn_err *err);
+
+/* Begin to read the acknowledged writes back. The result is reported when gn_read_back_is_over(). */
+void gn_read_back_begin(struct gn_read_back *b);
+bool gn_read_back_is_over(const struct gn_read_back *b);
+
+/* ---- workload.c ---- */
+
+int gn_workload_open(struct gn_client *c, struct gn_err *err);
+
+/* Send the operation for the request with @tag. It ends in gn_client_complete(). */
+void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_time deadline);
+
+/* End the operations in flight, except for final reads. */
+void gn_workload_cancel(struct gn_workload *w);
+
+/* Begin the final reads, unless they have begun. No operation may be in flight. @adds is the file of @order,
+ * or -1. */
+void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order, int adds);
+bool gn_workload_is_over(const struct gn_workload *w);
+
+#endif

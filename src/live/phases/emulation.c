@@ -1,0 +1,466 @@
+/* SPDX-License-Identifier: MIT */
+/* The event loop of a live run, from its start to the release of its resources. */
+#include <stdio.h>
+#include <string.h>
+
+#include "live/net/daemons/daemon.h"
+#include "live/phases/emulation.h"
+#include "live/faults/clock_disk.h"
+#include "live/node/container/container.h"
+#include "live/collector/states.h"
+#include "live/node/enter.h"
+#include "live/node/triggers.h"
+#include "util/priority.h"
+
+#define WAKE_MARGIN (10 * GN_MSEC)
+
+void gn_emulation_show(struct emulation *e, const char *phase, uint32_t done, uint32_t total)
+{
+	snprintf(e->status.phase, sizeof(e->status.phase), "%s", phase);
+	e->status.done = done;
+	e->status.total = total;
+	e->o->role->show(e);
+}
+
+void gn_emulation_warn(void *context, const char *text)
+{
+	const struct emulation *e = context;
+
+	e->o->role->log(e->o->context, GN_LOG_WARNING, text);
+}
+
+void gn_emulation_error(void *context, const char *text)
+{
+	const struct emulation *e = context;
+
+	e->o->role->log(e->o->context, GN_LOG_ERROR, text);
+}
+
+void gn_emulation_record_failure(struct emulation *e, enum gn_failure failure, const char *reason)
+{
+	if (failure <= e->outcome.failure)
+		return;
+	e->outcome.failure = failure;
+	gn_fail(&e->outcome.reason, 0, "%s", reason);
+}
+
+void gn_emulation_fail(struct emulation *e, enum gn_failure failure, const char *reason)
+{
+	gn_emulation_record_failure(e, failure, reason);
+	gn_emulation_error(e, reason);
+}
+
+/* Replace the cause of a node's death if the kernel killed it for exceeding its memory limit. */
+static void explain_death(const struct emulation *e, uint32_t node, struct gn_err *why)
+{
+	const char *name = e->t->nodes[node].name;
+
+	if (gn_cgroups_oom_killed(e->cgroups, name))
+		gn_fail(why, -ENOMEM, "node %s: its process was killed because it exceeded its memory limit",
+			name);
+}
+
+void gn_emulation_count_lost(struct emulation *e, uint32_t node)
+{
+	e->lost.value++;
+	e->lost.detail = e->t->nodes[node].name;
+}
+
+/* Report daemons that died. The run continues without them, and ends as failed. */
+static void report_daemons(struct emulation *e)
+{
+	struct gn_err why;
+
+	while (e->net && e->signals.child && gn_daemons_check(gn_network_daemons(e->net), &why) < 0)
+		gn_emulation_fail(e, GN_FAILURE_SUPPORT, why.text);
+}
+
+int gn_emulation_next_death(struct emulation *e, uint32_t *ret_member, struct gn_err *why)
+{
+	report_daemons(e);
+	const int node = e->signals.child ? gn_nodes_reap(&e->nodes, ret_member, why) : -1;
+
+	e->signals.child = node >= 0;
+	if (node >= 0)
+		e->outcome.failed_node = (uint32_t)node;
+	return node;
+}
+
+void gn_emulation_lose_node(struct emulation *e, struct gn_death_message *d)
+{
+	const int64_t t = (int64_t)(d->t - e->start);
+
+	e->outcome.failed_node = d->node;
+	gn_emulation_count_lost(e, d->node);
+	gn_collector_ended(&e->collector, d->member, t, true);
+	gn_belief_log_exited(e->collector.beliefs, (gn_time)GN_MAX(t, (int64_t)0), d->member);
+	gn_dependencies_lose(e->dependencies, d->node, &d->why);
+	gn_emulation_fail(e, GN_FAILURE_CRASH, d->why.text);
+	gn_dependencies_update(e->dependencies);
+}
+
+/* Report nodes that died unexpectedly. */
+static void reap(struct emulation *e)
+{
+	struct gn_death_message d = { .t = gn_now() };
+	const double lost = e->lost.value;
+	int node;
+
+	while ((node = gn_emulation_next_death(e, &d.member, &d.why)) >= 0) {
+		d.node = (uint32_t)node;
+		explain_death(e, d.node, &d.why);
+		e->o->role->lose_node(e, &d);
+	}
+	if (e->lost.value > lost)
+		gn_collector_forget(&e->collector, (int64_t)(d.t - e->start));
+}
+
+static void on_signal(struct gn_descriptor *d)
+{
+	struct emulation *e = d->context;
+	const enum gn_signals_request request = gn_signals_read(&e->signals);
+
+	if (request != GN_SIGNALS_NO_REQUEST &&
+	    !(e->o->role->defers_interrupt && e->o->role->defers_interrupt(e, request)))
+		gn_emulation_interrupt(e);
+}
+
+static bool may_keep_waiting(const struct emulation *e)
+{
+	return !e->interrupted || gn_now() < e->interrupted + e->grace_period;
+}
+
+/* Run the event loop during long waits, so that the user can interrupt them. */
+bool gn_emulation_wait(void *context)
+{
+	struct emulation *e = context;
+
+	gn_event_loop_run_once(&e->loop, gn_now() + GN_WAIT_INTERVAL);
+	return may_keep_waiting(e);
+}
+
+/* Wait without handling any other event. */
+bool gn_emulation_wait_for_signal(void *context)
+{
+	struct emulation *e = context;
+
+	if (gn_wait_for(e->signals.fd, POLLIN, gn_now() + GN_WAIT_INTERVAL))
+		on_signal(&e->signalled);
+	return may_keep_waiting(e);
+}
+
+static void on_messages(struct gn_descriptor *d)
+{
+	gn_dispatcher_handle(d->context);
+}
+
+int gn_emulation_watch(struct emulation *e, struct gn_descriptor *d, struct gn_err *err)
+{
+	const int r = gn_descriptor_watch(&e->loop, d, EPOLLIN);
+
+	return r < 0 ? gn_fail(err, r, "cannot wait for signals and control messages during the run: %s",
+			       strerror(-r))
+		     : 0;
+}
+
+static int open_loop(struct emulation *e, struct gn_err *err)
+{
+	struct gn_dispatcher *d = e->o->dispatcher;
+	int r = gn_event_loop_open(&e->loop, err);
+
+	e->signalled = (struct gn_descriptor){ .fd = e->signals.fd, .on_ready = on_signal, .context = e };
+	if (r == 0)
+		r = gn_emulation_watch(e, &e->signalled, err);
+	if (r < 0 || !d)
+		return r;
+	e->messages =
+		(struct gn_descriptor){ .fd = gn_dispatcher_fd(d), .on_ready = on_messages, .context = d };
+	return gn_emulation_watch(e, &e->messages, err);
+}
+
+/* ---- running ---- */
+
+static void show_running(struct emulation *e)
+{
+	gn_time now = gn_now();
+
+	gn_collector_status(&e->collector, &e->status);
+	e->status.elapsed = now > e->start ? now - e->start : 0;
+	gn_emulation_show(e, "running", e->nodes.alive, e->nodes.total);
+}
+
+/* Execute the schedule until the next tick. An agent runs no commands itself. */
+static int faults(struct emulation *e, struct gn_err *err)
+{
+	const gn_time end = GN_MIN(gn_now() + (e->behind ? GN_DRAIN_BUDGET : GN_TICK), e->runs_until);
+	struct gn_descriptor reports = { .fd = gn_command_runners_fd(e->runners) };
+	int r = 0;
+
+	if (e->commands && e->t->n_commands)
+		gn_descriptor_watch(&e->loop, &reports, EPOLLIN); /* on failure, they are polled every tick */
+	while (r == 0 && !e->interrupted && gn_now() < GN_MIN(end, e->runs_until)) {
+		const gn_time command = e->commands ? gn_live_commands_next(e->commands) : GN_NEVER;
+
+		gn_event_loop_run_once(&e->loop,
+				       GN_MIN(end, GN_MIN(gn_live_faults_next(e->faults), command)));
+		r = gn_live_faults_due(e->faults, err);
+		gn_live_states_follow_processes(e->collector.states);
+		gn_emulation_announce_targets(e);
+		if (r == 0 && e->commands)
+			r = gn_live_commands_due(e->commands, err);
+		if (r == 0)
+			r = gn_live_faults_prepare(e->faults, err);
+	}
+	gn_descriptor_watch(&e->loop, &reports, 0);
+	return r;
+}
+
+/* Move as many records into the store as time allows. */
+static int collect(struct emulation *e, struct gn_err *err)
+{
+	const gn_time until = GN_MIN(gn_now() + GN_DRAIN_BUDGET, gn_live_faults_next(e->faults));
+
+	e->behind = !gn_collector_drain(&e->collector, until) && e->collector.under_pressure;
+	if (e->behind && until < e->committed + GN_TICK)
+		return 0;
+	e->committed = until;
+	gn_publish_retry(&e->nodes, e->net, e->events, &e->collector);
+	return gn_store_commit(e->store, err);
+}
+
+int gn_emulation_poll_machine(struct emulation *e, struct gn_err *err)
+{
+	const gn_time next_fault = gn_live_faults_next(e->faults);
+	int r = gn_network_check(e->net, err) ?: gn_disks_poll(e->disks, err);
+
+	if (r < 0)
+		return r;
+	reap(e);
+	gn_disks_watch(e->disks, e->net);
+	gn_live_states_follow_processes(e->collector.states);
+	r = gn_clock_disk_poll(e->clock_disk, err);
+	gn_services_record(e->services, e->store);
+	gn_fidelity_poll(&e->monitor);
+	gn_usage_poll(e->usage, next_fault, e->store);
+	if (!gn_store_has_backlog(e->store))
+		gn_clock_disk_store_syncs(e->clock_disk, e->start,
+					  GN_MIN(gn_now() + GN_DRAIN_BUDGET, next_fault), e->store);
+	gn_clients_collect(e->clients, GN_MIN(gn_now() + GN_DRAIN_BUDGET, next_fault));
+	return r;
+}
+
+int gn_emulation_collect(struct emulation *e, struct gn_err *err)
+{
+	const int r = collect(e, err);
+
+	if (r < 0)
+		return r;
+	show_running(e);
+	if (gn_emulation_is_over(e))
+		return 1;
+	if (e->t->gossip.n_runners && !e->nodes.alive && !e->nodes.absent && !e->t->until_command)
+		return gn_fail(err, -ECHILD, "all node processes have died");
+	return 0;
+}
+
+int gn_emulation_loop(struct emulation *e, int (*tick)(void *context, struct gn_err *err), void *context,
+		      struct gn_err *err)
+{
+	struct gn_descriptor firings = { .fd = gn_triggers_fd() };
+	int r = firings.fd < 0 ? 0 : gn_emulation_watch(e, &firings, err);
+
+	while (r == 0) {
+		r = faults(e, err);
+		if (r == 0)
+			r = tick(context, err);
+	}
+	gn_descriptor_watch(&e->loop, &firings, 0);
+	gn_live_faults_end_triggers(e->faults);
+	return GN_MIN(r, 0);
+}
+
+/* ---- starting ---- */
+
+/* The nodes are woken twice and the machine is sampled twice: the duration of the first round determines how
+ * far ahead the start must be. */
+gn_dur gn_emulation_wake_nodes(struct emulation *e)
+{
+	const gn_time began = gn_now();
+
+	gn_fidelity_begin(&e->monitor, &e->nodes, e->o->role->get_host_load != NULL);
+	const gn_time sampled = gn_now();
+
+	gn_nodes_wake(&e->nodes, &e->cancel);
+	e->monitor.sampling_time = sampled - began;
+	return 3 * (gn_now() - sampled) + e->monitor.sampling_time + WAKE_MARGIN;
+}
+
+/* CPU contention before the start does not count against the run. */
+void gn_emulation_release_nodes(struct emulation *e)
+{
+	const gn_time asleep = e->start - e->monitor.sampling_time - WAKE_MARGIN;
+
+	gn_nodes_go(&e->nodes, e->start);
+	gn_live_capture_begin(e->capture, e->start);
+	gn_usage_begin(e->usage, e->start);
+	while (!e->interrupted && gn_now() < asleep)
+		gn_event_loop_run_once(&e->loop, asleep);
+	gn_fidelity_begin(&e->monitor, &e->nodes, e->o->role->get_host_load != NULL);
+}
+
+/* The run continues without the entry, and ends as failed. */
+static void on_missed_entry(void *context, const char *message)
+{
+	gn_emulation_fail(context, GN_FAILURE_SCHEDULE, message);
+}
+
+static int begin_collecting(struct emulation *e, struct gn_err *err)
+{
+	const int r =
+		gn_collector_init(&e->collector, e->t, &e->nodes.shared, e->store, e->o->dir, e->start, err);
+
+	if (r < 0)
+		return r;
+	e->collector.nodes_drop = e->t->ethernet != NULL;
+	for (uint32_t node = 0; node < e->t->n_nodes; node++)
+		if (e->nodes.processes[node].absent) /* it starts later */
+			gn_collector_ended(&e->collector, e->t->nodes[node].member, 0, false);
+	e->collector.states = gn_live_states_new(&e->collector, &e->nodes);
+	gn_emulation_announce_targets(e);
+	return 0;
+}
+
+int gn_emulation_begin_faults(struct emulation *e, struct gn_collector *collector,
+			      struct gn_reporter *reporter, struct gn_err *err)
+{
+	const struct gn_live_faults_options co = {
+		.topology = e->t,
+		.network = e->net,
+		.nodes = &e->nodes,
+		.cgroups = e->cgroups,
+		.clock_disk = e->clock_disk,
+		.disks = e->disks,
+		.collector = collector,
+		.store = e->store,
+		.dir = e->o->dir,
+		.began = e->began,
+		.start = e->start,
+		.shaper = e->o->environment.shaper,
+		.bypasses = e->o->bypasses,
+		.runners = e->runners,
+		.dispatcher = e->o->dispatcher,
+		.distribute = e->o->role->distribute_faults,
+		.reporter = reporter,
+		.events = e->events,
+		.on_missed = on_missed_entry,
+		.context = e,
+	};
+
+	if (e->clients)
+		gn_clients_begin(e->clients, e->store, e->start);
+	const int r = gn_network_begin(e->net, e->start, err);
+
+	if (r == 0)
+		e->faults = gn_live_faults_new(&co);
+	return r;
+}
+
+int gn_emulation_begin(struct emulation *e, struct gn_err *err)
+{
+	int r = begin_collecting(e, err);
+
+	e->runs_until = e->start + e->t->duration;
+	if (r == 0)
+		r = gn_emulation_begin_faults(e, &e->collector, NULL, err);
+	if (r < 0)
+		return r;
+	const struct gn_live_commands_options commands = { e->t, e->runners, e->faults, e->store, e->start };
+
+	e->commands = gn_live_commands_new(&commands);
+	e->o->role->serve_faults(e, e->faults);
+	return 0;
+}
+
+/* ---- the whole run ---- */
+
+int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, struct gn_err *err)
+{
+	struct emulation e = { .o = o,
+			       .t = o->topology,
+			       .began = gn_now(),
+			       .signals = GN_SIGNALS_NONE,
+			       .loop = GN_EVENT_LOOP_NONE,
+			       .cancel = { gn_emulation_wait, &e },
+			       .store_cancel = { o->role->wait_for_store, &e },
+			       .outcome = { .ending = GN_ENDED_FAILURE, .failed_node = GN_NONE },
+			       .hosts = -1,
+			       .runs_until = GN_NEVER,
+			       .collector.output = -1,
+			       .nodes = { .shared.fd = -1, .ready_fd = -1 } };
+
+	e.status = (struct gn_status){ .members = e.t->gossip.n_members,
+				       .n_events = e.t->n_events,
+				       .duration = e.t->until_done ? 0 : e.t->duration };
+	gn_priority_set(0, GN_PRIORITY_HIGH);
+	int r = gn_hosts_open(e.t, &e.hosts, err);
+
+	if (r == 0)
+		r = gn_signals_open(&e.signals, err);
+	if (r == 0)
+		r = open_loop(&e, err);
+	if (r == 0)
+		r = o->role->run(&e, err);
+	*ret = e.outcome;
+	gn_dependencies_free(e.dependencies);
+	gn_disks_end_faults(e.disks);
+	gn_nodes_stop(&e.nodes, &e.cancel);
+	gn_disks_save(e.disks, NULL); /* the files may explain a failed start */
+	gn_priority_set(0, GN_PRIORITY_NORMAL);
+	if (e.store)
+		gn_store_close(e.store, NULL);
+	gn_usage_free(e.usage);
+	gn_fidelity_done(&e.monitor);
+	gn_losses_done(&e.losses);
+	gn_live_states_free(e.collector.states);
+	gn_collector_done(&e.collector);
+	gn_live_commands_free(e.commands);
+	gn_command_runners_free(e.runners);
+	gn_clients_free(e.clients);
+	free(e.targets);
+	gn_live_faults_free(e.faults);
+	gn_live_capture_free(e.capture);
+	gn_services_free(e.services);
+	gn_cgroups_free(e.cgroups);
+	o->role->stop_serving(&e);
+	gn_tree_watch_free(e.trees);
+	gn_route_watch_free(e.routes);
+	gn_network_free(e.net);
+	gn_event_relay_free(e.events);
+	gn_nodes_done(&e.nodes);
+	gn_containers_destroy();
+	gn_clock_disk_free(e.clock_disk);
+	gn_disks_free(e.disks);
+	gn_triggers_close();
+	gn_event_loop_close(&e.loop);
+	gn_signals_close(&e.signals);
+	gn_close_p(&e.hosts);
+	return r;
+}
+
+int gn_emulation_exit_status(const struct gn_emulation_options *o, const struct gn_outcome *outcome)
+{
+	const bool invalid = outcome->verdict.grade == GN_INVALID;
+	const char *reason = outcome->verdict.reason, *more = strstr(reason, "; ");
+	GN_CLEANUP(gn_free_p)
+	char *warning = gn_format("this run is invalid: %.*s%s",
+				  (int)(more ? (size_t)(more - reason) : strlen(reason)), reason,
+				  more ? "; the verdict has more reasons" : "");
+
+	if (invalid)
+		o->role->log(o->context, GN_LOG_ERROR, warning);
+	if (outcome->ending == GN_ENDED_INTERRUPT)
+		o->role->log(o->context, GN_LOG_ERROR, "interrupted; the data recorded so far was kept");
+	return outcome->ending == GN_ENDED_INTERRUPT || outcome->ending == GN_ENDED_FAILURE ? 1
+	       : invalid								    ? 3
+											    : 0;
+}

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Creates run.db at the start of a live run, and completes it at the end. This includes the images and the
+ * command lines of the run's containers.
+ */
+#include <math.h>
+#include <string.h>
+#include <sys/utsname.h>
+
+#include "live/phases/emulation.h"
+#include "live/node/container/container.h"
+#include "live/node/mounts.h"
+#include "store/gaps.h"
+#include "store/membership/final_state.h"
+#include "store/store.h"
+#include "util/version.h"
+
+/* ---- containers ---- */
+
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=/.,:@%"
+
+/* Write @word as a shell would need it. */
+static void write_quoted(const char *word, FILE *f)
+{
+	const char *quote = *word && !word[strspn(word, PLAIN)] ? "" : "'";
+
+	fprintf(f, "%s%s", ftell(f) ? " " : "", quote);
+	for (; *word; word++)
+		fprintf(f, "%s%c", *word == '\'' ? "'\\'" : "", *word);
+	fputs(quote, f);
+}
+
+static void record_node(const struct gn_topology *t, uint32_t node, struct gn_store *store)
+{
+	const struct gn_image *image = gn_container_image(t->nodes[node].program);
+	struct gn_string text;
+
+	gn_container_write_command(t, node, write_quoted, gn_string_begin(&text));
+	GN_CLEANUP(gn_free_p) char *command = gn_string_finish(&text);
+	gn_store_row(store, GN_TABLE_CONTAINER,
+		     GN_ROW(gn_id(node), gn_text(gn_container_of(t, node)->image.text), gn_text(image->id),
+			    gn_text(image->digest), gn_text(image->origin), gn_text(command)));
+
+	for (uint32_t i = 0; i < image->n_layers; i++)
+		gn_store_row(store, GN_TABLE_LAYER,
+			     GN_ROW(gn_text(image->id), gn_id(i), gn_text(image->layers[i].diff_id)));
+}
+
+/* Fill the tables `container` and `layer`. The images of @t must be loaded. */
+static void containers_record(const struct gn_topology *t, struct gn_store *store)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (gn_container_of(t, v))
+			record_node(t, v, store);
+}
+
+/* ---- the beginning and the end ---- */
+
+const char *const gn_failure_names[GN_FAILURES] = { "",	     "schedule", "support", "error",
+						    "crash", "disk",	 "machine" };
+
+static void write_build_times(struct emulation *e)
+{
+	const struct {
+		const char *key;
+		gn_dur took;
+	} rows[] = {
+		{ "wired_ns", e->wired - e->began },
+		{ "ready_ns", e->ready - e->began },
+		{ "build_namespaces_ns", gn_network_phase_time(e->net, GN_BUILD_NAMESPACES) },
+		{ "build_links_ns", gn_network_phase_time(e->net, GN_BUILD_LINKS) },
+		{ "build_settings_ns", gn_network_phase_time(e->net, GN_BUILD_SETTINGS) },
+		{ "build_filters_ns", gn_network_phase_time(e->net, GN_BUILD_FILTERS) },
+		{ "build_processes_ns", e->ready - e->wired },
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
+		if (!e->t->placement ||
+		    strncmp(rows[i].key, "build_", strlen("build_"))) /* the agents' phases overlap */
+			gn_store_meta_int(e->store, rows[i].key, (int64_t)rows[i].took);
+}
+
+static void write_first_meta(struct emulation *e)
+{
+	struct utsname u;
+	struct tm tm;
+	time_t now = time(NULL);
+	char when[32];
+
+	uname(&u);
+	strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
+	const char *const rows[][2] = {
+		{ "backend", "live" },
+		{ "kernel", u.release },
+		{ "where", e->o->environment.is_guest ? "guest" : "host" },
+		{ "shaper", gn_shaper_kind_name(e->o->environment.shaper) },
+		{ "shaper_reason", e->o->environment.reason },
+		{ "version", GN_VERSION },
+		{ "build", gn_exact_version },
+		{ "started_utc", when },
+		/* Overwritten at the end, so this value remains only if the main process is killed. */
+		{ "ended_by", "killed" },
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
+		gn_store_meta(e->store, rows[i][0], rows[i][1]);
+}
+
+int gn_emulation_open_result(struct emulation *e, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", e->o->dir);
+	const struct gn_store_options so = { .path = path,
+					     .own_page_cache = !e->o->environment.shares_page_cache,
+					     .cancel = &e->store_cancel };
+
+	int r = gn_store_create(&so, e->t, &e->store, err);
+
+	if (e->interrupted)
+		return gn_fail(err, -EINTR, "interrupted during startup; no result was written");
+	if (r < 0)
+		return r;
+	containers_record(e->t, e->store);
+	write_first_meta(e);
+	write_build_times(e);
+	return gn_store_commit(e->store, err);
+}
+
+static void write_losses(struct emulation *e)
+{
+	double sent, missing = gn_collector_missing(&e->collector, &sent);
+
+	if (!e->losses.directions) /* the run failed before the counters were read */
+		return;
+	if (!e->settled || e->collector.nodes_drop)
+		missing = NAN;
+	e->losses.fields_set = e->collector.fields_set;
+	gn_losses_compare(&e->losses, e->collector.delays.changed, &e->measures);
+	gn_losses_explain(&e->losses, sent, missing, &e->measures);
+	gn_losses_write(&e->losses, e->store);
+}
+
+static int end_capture(struct emulation *e, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *incomplete = NULL;
+	int r = gn_live_capture_end(e->capture, &e->cancel, e->store, &incomplete, err);
+
+	if (incomplete)
+		gn_emulation_error(e, incomplete);
+	return r;
+}
+
+static bool member_runs(const void *context, uint32_t member)
+{
+	const struct emulation *e = context;
+	const uint32_t node = gn_node_of(e->t, member);
+	gn_time since;
+	const struct gn_active_faults *f = gn_live_faults_in_force(e->faults, &since);
+
+	return !e->collector.lifetimes[member].gone && !gn_active_fault_at(f, GN_FAULT_PAUSE, node) &&
+	       !gn_active_fault_at(f, GN_FAULT_STOPPED, node);
+}
+
+static enum gn_holding member_holding(const void *context, uint32_t event, uint32_t member)
+{
+	const struct emulation *e = context;
+	const enum gn_holding h = gn_collector_holding(&e->collector, event, member);
+
+	return h == GN_MAY_HOLD && !gn_program_may_have_stored(e->t, gn_node_of(e->t, member), e->o->dir)
+		       ? GN_LACKS
+		       : h;
+}
+
+static int judge_members(struct emulation *e, struct gn_err *err)
+{
+	struct gn_final_state s = { .topology = e->t,
+				    .end = e->ended - e->start,
+				    .lost_records = e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0 ||
+						    e->outcome.failure == GN_FAILURE_MACHINE,
+				    .context = e,
+				    .runs = member_runs,
+				    .holding = member_holding };
+	struct gn_judgment judgments[GN_EVENTUALS];
+	struct gn_beliefs *beliefs = NULL;
+	int r = 0;
+
+	if (e->collector.beliefs && gn_checks_eventually(e->t, GN_EVENTUALLY_AGREED))
+		r = gn_belief_log_replay(e->collector.beliefs, s.end, &beliefs, err);
+	s.faults = gn_live_faults_in_force(e->faults, &s.last_fault);
+	s.beliefs = beliefs;
+	if (r == 0)
+		r = gn_judge_members(&s, e->store, judgments, err);
+	gn_beliefs_free(beliefs);
+	return r;
+}
+
+/* A crash is the program's own doing, and lost records and unsent requests only hide what happened. */
+static bool has_disturbed_programs(const struct gn_judgement *verdict)
+{
+	for (enum gn_measure_id i = 0; i < GN_N_MEASURES; i++)
+		if (verdict->of[i].grade == GN_INVALID && i != GN_MEASURE_NODES_LOST &&
+		    i != GN_MEASURE_RECORDS_LOST && i != GN_MEASURE_CLIENT_UNSENT)
+			return true;
+	return false;
+}
+
+static void write_gaps(struct emulation *e)
+{
+	if (has_disturbed_programs(&e->outcome.verdict))
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_INVALID_RUN, GN_GAP_UNTIMED, GN_NONE,
+							.subject = "the run" });
+	if (e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0)
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_LOST_RECORDS, GN_GAP_UNTIMED, GN_NONE,
+							.subject = "the run" });
+	if (e->measures.of[GN_MEASURE_CLIENT_UNSENT].value > 0)
+		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_UNSENT_REQUESTS, GN_GAP_UNTIMED, GN_NONE,
+							.subject = "a client" });
+	gn_emulation_record_unseen_targets(e);
+}
+
+static void write_failures(struct emulation *e)
+{
+	struct gn_err crashes = e->collector.restarted_crash;
+
+	if (e->collector.n_restarted_crashes > 1)
+		gn_fail(&crashes, 0, "%s; the run had %u such crashes", e->collector.restarted_crash.text,
+			e->collector.n_restarted_crashes);
+	const char *const rows[][2] = { { "failure", gn_failure_names[e->outcome.failure] },
+					{ "failure_reason", e->outcome.reason.text },
+					{ "restarted_crash", crashes.text } };
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
+		if (*rows[i][1])
+			gn_store_meta(e->store, rows[i][0], rows[i][1]);
+}
+
+int gn_emulation_close_result(struct emulation *e, struct gn_err *err)
+{
+	static const char *const names[] = {
+		[GN_ENDED_DURATION] = "duration", [GN_ENDED_INFORMED] = "informed",
+		[GN_ENDED_DONE] = "done",	  [GN_ENDED_INTERRUPT] = "interrupt",
+		[GN_ENDED_FAILURE] = "failure",
+	};
+	int r = 0;
+
+	while (r == 0 && !gn_collector_drain(&e->collector, GN_NEVER))
+		r = gn_store_drain(e->store, err);
+
+	if (r == 0)
+		r = end_capture(e, err);
+	if (r == 0)
+		r = gn_live_faults_end(e->faults, err);
+	if (e->outcome.failure && e->outcome.ending != GN_ENDED_INTERRUPT) /* as by an unfinished roll */
+		e->outcome.ending = GN_ENDED_FAILURE;
+	if (r == 0 && e->collector.beliefs)
+		r = gn_belief_log_write(e->collector.beliefs, err);
+	if (r == 0) {
+		gn_collector_write_stats(&e->collector, &e->measures);
+		r = judge_members(e, err);
+	}
+	if (r == 0) {
+		gn_dependencies_write(e->dependencies, e->store, e->start);
+		write_losses(e);
+		gn_usage_write(e->usage, e->store);
+		gn_fidelity_write(&e->measures, e->store, &e->outcome.verdict);
+		write_gaps(e);
+		write_failures(e);
+		gn_store_meta_int(e->store, "ended_ns", (int64_t)(e->ended - e->start));
+		gn_store_meta(e->store, "ended_by", names[e->outcome.ending]);
+	}
+	int closed = gn_store_close(e->store, r == 0 ? err : NULL);
+
+	e->store = NULL;
+	return r < 0 ? r : closed;
+}

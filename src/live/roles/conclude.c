@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: MIT */
+/* The last steps of a live run, which judge it. They take place on the host, after the network is gone. */
+#include <sys/wait.h>
+
+#include "config/units.h"
+#include "live/checks/bounds.h"
+#include "live/roles/roles.h"
+#include "live/roles/start.h"
+#include "report/remarks.h"
+#include "store/gaps.h"
+#include "store/judgment.h"
+#include "metrics/derive.h"
+#include "topo/check.h"
+#include "util/log.h"
+#include "util/save.h"
+
+enum { BUSY_MS = 5000 };
+
+static int open_to_complete(const char *path, sqlite3 **ret, struct gn_err *err)
+{
+	if (sqlite3_open_v2(path, ret, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL))
+		return gn_fail(err, -EIO, "cannot complete %s: %s", path, sqlite3_errmsg(*ret));
+	sqlite3_busy_timeout(*ret, BUSY_MS);
+	return 0;
+}
+
+static int add_rows(const struct gn_topology *t, const char *path, struct gn_err *err)
+{
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	char ended_by[16], failure[16];
+	int r = open_to_complete(path, &db, err);
+
+	if (r)
+		return r;
+	r = gn_db_execute(db, "BEGIN IMMEDIATE", GN_NO_ARGS, err);
+	if (!r)
+		r = gn_run_derive(db, err);
+	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
+	gn_run_meta(db, "failure", failure, sizeof(failure));
+	/* An incomplete run proves no bound. */
+	if (!r && !gn_has_word("interrupt killed", ended_by) && !gn_has_word("machine", failure))
+		r = gn_checks_evaluate_bounds(t, db, err);
+	return r ? r : gn_db_execute(db, "COMMIT", GN_NO_ARGS, err);
+}
+
+static bool has_service(const char *path)
+{
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+
+	return !gn_run_open(path, &db, NULL) && gn_run_has_service(db);
+}
+
+int gn_run_conclude(const struct gn_topology *t, const char *dir, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", dir);
+	struct gn_err why;
+
+	if (t->n_checks)
+		return add_rows(t, path, err);
+	if (has_service(path) && add_rows(t, path, &why))
+		gn_log(GN_LOG_WARNING, "%s; the derived tables, such as outage, stay empty in that file",
+		       why.text);
+	return 0;
+}
+
+/* Finds the node ?1 if its limit ?2 was not applied, and its peak memory or its mean load exceeded ?3. */
+static const char exceeded_limit[] =
+	"SELECT printf('the %s limit of %s', ?2, name) FROM resource JOIN node ON id = node WHERE id = ?1"
+	" AND name IN (SELECT target FROM action WHERE what = ?2 AND instr(detail, '" GN_NO_CGROUPS "'))"
+	" GROUP BY id HAVING iif(?2 = 'cpu', 1e6 * max(cpu_ns) / max(max(t_ns), 1e9), max(memory_bytes)) > ?3";
+
+int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", run->dir.path);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	const struct gn_topology *t = run->topology;
+	int r = 0;
+
+	for (uint32_t k = 0; k < t->n_actions; k++) {
+		const struct gn_action *a = &t->actions[k];
+
+		for (uint32_t i = 0; !r && a->optional && a->value && i < a->n_targets; i++) {
+			r = db ? 0 : open_to_complete(path, &db, err);
+			GN_EACH_ROW (q, db, exceeded_limit,
+				     GN_ROW(gn_id(a->targets[i]), gn_text(gn_action_name(a->what)),
+					    gn_integer((int64_t)a->value)),
+				     r, err)
+				r = gn_db_add_gap(db,
+						  (struct gn_gap){ GN_GAP_UNENFORCED_LIMIT, GN_GAP_UNTIMED,
+								   a->targets[i],
+								   .subject = gn_db_string(q, 0) },
+						  err);
+		}
+	}
+	return r;
+}
+
+static void judge_test(const struct gn_run *r, sqlite3 *db, struct gn_judgment *j)
+{
+	const struct gn_test_command *c = r->test;
+	const gn_dur limit = r->topology->duration;
+	char text[GN_UNIT_TEXT];
+
+	if (c->is_interrupted)
+		gn_judge(j, GN_CHECK_UNJUDGED, "it was interrupted");
+	else if (c->is_cut_short && gn_run_meta_int(db, "ended_ns", 0) >= (int64_t)limit)
+		gn_judge(j, GN_CHECK_FAILED,
+			 "it was terminated at the time limit of %s; raise that with --set duration=TIME",
+			 gn_unit_format(GN_QUANTITY_DURATION, limit, text));
+	else if (c->is_cut_short || c->phase != GN_TEST_ENDED)
+		gn_judge(j, GN_CHECK_UNJUDGED, "the run ended before the command");
+	else if (WIFSIGNALED(c->status))
+		gn_judge(j, GN_CHECK_FAILED, "it was killed by signal %d", WTERMSIG(c->status));
+	else if (c->status)
+		gn_judge(j, GN_CHECK_FAILED, "it exited with status %d", WEXITSTATUS(c->status));
+	GN_EACH_OPTIONAL_ROW (
+		q, db, "SELECT " GN_GAP_TEXT_SQL " FROM gap WHERE hides IN ('all', 'test') ORDER BY rowid",
+		GN_NO_ARGS)
+		gn_judge(j, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
+}
+
+/* The title omits the arguments, which may contain passwords. */
+int gn_run_judge_test(const struct gn_run *r, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", r->dir.path);
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	struct gn_judgment j = { 0 };
+	const int opened = open_to_complete(path, &db, err);
+
+	if (opened)
+		return opened;
+	judge_test(r, db, &j);
+	return gn_db_execute(
+		db,
+		"INSERT INTO grade VALUES(?1, 'the command ' || ?2 || ' succeeds', ?3 = '', ?3 = '', 1,"
+		" nullif(?3, ''), NULL, ?4)",
+		GN_ROW(gn_id(r->topology->n_checks), gn_text(*r->test->words), gn_text(j.why),
+		       gn_text(gn_check_outcome_name(j.outcome))),
+		err);
+}
+
+struct suite {
+	const struct gn_run *run;
+	gn_dur spent;
+	const char *failure;
+};
+
+static int write_junit(const void *context, FILE *out, struct gn_err *err)
+{
+	const struct suite *s = context;
+	GN_CLEANUP(gn_grades_done) struct gn_grades grades = { 0 };
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	int r = s->run->has_database ? gn_result_open(s->run->dir.path, &db, err) : 0;
+	struct gn_junit junit;
+	struct gn_string gaps;
+
+	gn_string_begin(&gaps);
+	if (db) {
+		r = gn_grades_read(db, &grades, err);
+		gn_gaps_print(db, gaps.f);
+	}
+	GN_CLEANUP(gn_free_p) char *warnings = gn_string_finish(&gaps);
+
+	gn_junit_begin(&junit, s->run->topology->name);
+	junit.warnings = warnings;
+	gn_junit_add(&junit, "the run succeeds", s->failure, NULL, NULL);
+	gn_grades_add_cases(&grades, &junit);
+	gn_junit_finish(&junit, "gossipnet run", s->spent, s->run->dir.path, out);
+	return r;
+}
+
+int gn_run_save_junit(const struct gn_run *r, const char *path, gn_dur spent, const char *failure,
+		      struct gn_err *err)
+{
+	return gn_save(path, write_junit, &(struct suite){ r, spent, failure }, err);
+}

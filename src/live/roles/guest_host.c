@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: MIT */
+/* The host side of `gossipnet run` in a User-Mode Linux guest kernel: boots the guest, sends it the job,
+ * and relays its messages. */
+#include "live/roles/roles.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "live/environment/capacity.h"
+#include "live/features/capture/capture.h"
+#include "live/net/services/services.h"
+#include "live/fidelity/cpu_load.h"
+#include "live/collector/beliefs.h"
+#include "live/node/mounts.h"
+#include "live/node/program/process.h"
+#include "store/store.h"
+#include "topo/check.h"
+#include "topo/client.h"
+#include "topo/clock_disk.h"
+#include "topo/ethernet.h"
+#include "topo/load/load.h"
+#include "util/loop.h"
+#include "util/signals.h"
+#include "store/tree.h"
+#include "live/uml/vm.h"
+
+#define BOOT_TIMEOUT	 (60 * GN_SEC)
+#define SHUTDOWN_TIMEOUT (3 * GN_SEC) /* after Ctrl-C; a shutdown normally takes under a second */
+
+struct guest_run {
+	struct gn_run *run;
+	struct gn_vm *vm;
+	struct gn_channel *channel;    /* owned by @vm */
+	struct gn_program_user user;   /* of programs that name none; root gives each node its own user */
+	struct gn_program_user writer; /* owner of the host files that the guest creates, unless it is root */
+	struct gn_signals signals;
+	int guard; /* lock that keeps other writers out of run.db, or -1 */
+	bool up;   /* the guest has sent HELLO */
+	bool done;
+	gn_time end_by;		    /* deadline for the guest's shutdown; GN_NEVER until it is requested */
+	struct gn_cpu_load machine; /* host CPU load while the guest runs its nodes */
+	bool watching;		    /* @machine is being sampled */
+	int status;		    /* exit status of the guest, valid if @done */
+};
+
+static int send_job(const struct guest_run *g, struct gn_err *err)
+{
+	struct gn_guest_job job = { .environment = g->run->environment,
+				    .uid = g->user.uid,
+				    .gid = g->user.gid };
+
+	snprintf(job.dir, sizeof(job.dir), "%s", g->run->dir.path);
+	return gn_channel_send(g->channel, GN_MESSAGE_JOB, &job, sizeof(job), err);
+}
+
+/* Announce run.db, and protect it from host processes, which cannot see the guest's file locks. */
+static void guard_database(struct guest_run *g)
+{
+	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", g->run->dir.path);
+	struct gn_err err;
+
+	if (gn_store_guard(db, &g->guard, &err) < 0)
+		gn_log(GN_LOG_WARNING, "%s; do not open it for writing before the run is over", err.text);
+	gn_run_database(g->run);
+}
+
+static void release_database(struct guest_run *g)
+{
+	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", g->run->dir.path);
+
+	gn_close_p(&g->guard);
+	if (g->run->has_database)
+		gn_store_unprotect(db);
+}
+
+static void handle_status(struct guest_run *g, const struct gn_channel_message *m)
+{
+	struct gn_status s;
+
+	if (gn_message_copy(m, &s, sizeof(s)) < 0)
+		return;
+	s.phase[sizeof(s.phase) - 1] = '\0';
+	if (!g->watching && !strcmp(s.phase, "running")) {
+		g->watching = true;
+		gn_cpu_load_begin(&g->machine, GN_CPU_DESCENDANTS);
+	}
+	if (!g->run->has_database && !strcmp(s.phase, "running"))
+		guard_database(g);
+	if (gn_run_status(g->run, &s))
+		gn_channel_send(g->channel, GN_MESSAGE_INTERRUPT, &g->run->test->is_interrupted, 1, NULL);
+}
+
+static void handle_log(struct guest_run *g, const struct gn_channel_message *m)
+{
+	struct gn_unpack u = gn_message_payload(m);
+	uint32_t level = gn_unpack_u32(&u);
+	GN_CLEANUP(gn_free_p) char *line = gn_unpack_string(&u);
+
+	if (line && level <= GN_LOG_DEBUG)
+		gn_run_log(g->run, (enum gn_log_level)level, line);
+}
+
+static void handle_done(struct guest_run *g, const struct gn_channel_message *m)
+{
+	struct gn_unpack u = gn_message_payload(m);
+	uint32_t status = gn_unpack_u32(&u);
+
+	g->run->failed_node = gn_unpack_u32(&u);
+	g->done = true;
+	g->status = u.bad || status > 3 ? 1 : (int)status;
+}
+
+static int send_machine(struct guest_run *g, struct gn_err *err)
+{
+	const struct gn_cpu_stats f = g->watching ? gn_cpu_load_end(&g->machine) : (struct gn_cpu_stats){ 0 };
+
+	g->watching = false;
+	return gn_channel_send(g->channel, GN_MESSAGE_MACHINE, &f, sizeof(f), err);
+}
+
+static int handle_message(struct guest_run *g, const struct gn_channel_message *m, struct gn_err *err)
+{
+	if (gn_control_message(g->run->control, m))
+		return 0;
+	switch (m->type) {
+	case GN_MESSAGE_HELLO:
+		g->up = true;
+		return send_job(g, err);
+	case GN_MESSAGE_STATUS:
+		handle_status(g, m);
+		return 0;
+	case GN_MESSAGE_LOG:
+		handle_log(g, m);
+		return 0;
+	case GN_MESSAGE_MACHINE:
+		return send_machine(g, err);
+	case GN_MESSAGE_DONE:
+		handle_done(g, m);
+		return 0;
+	default:
+		return 0;
+	}
+}
+
+static int handle_messages(struct guest_run *g, struct gn_err *err)
+{
+	struct gn_channel_message m;
+	int r = gn_channel_flush(g->channel, err);
+
+	while (r == 0 && (r = gn_channel_next(g->channel, &m, err)) == 1)
+		r = handle_message(g, &m, err);
+	return r == -EPIPE && !g->done ? gn_vm_fail(g->vm, err) : g->done ? 0 : r;
+}
+
+static int handle_signals(struct guest_run *g, struct gn_err *err)
+{
+	const enum gn_signals_request request = gn_signals_read(&g->signals);
+
+	if (gn_test_command_interrupt(g->run->test, &g->signals, request))
+		return 0;
+	switch (request) {
+	case GN_SIGNALS_NO_REQUEST:
+		return 0;
+	case GN_SIGNALS_INTERRUPT:
+		if (!g->run->has_database)
+			return gn_fail(err, -EINTR, "interrupted while %s; no result was written",
+				       g->up ? "building the network" : "booting the guest kernel");
+		gn_channel_send(g->channel, GN_MESSAGE_INTERRUPT, NULL, 0, NULL);
+		g->end_by = GN_MIN(g->end_by, gn_now() + SHUTDOWN_TIMEOUT);
+		return 0;
+	case GN_SIGNALS_FORCE:
+		break;
+	}
+	return gn_fail(err, -EINTR, "interrupted a second time; the guest kernel was killed");
+}
+
+static int wait_and_handle(struct guest_run *g, gn_time booted_by, struct gn_err *err)
+{
+	struct pollfd fds[] = { { gn_channel_fd(g->channel), gn_channel_events(g->channel), 0 },
+				{ g->signals.fd, POLLIN, 0 },
+				{ gn_control_fd(g->run->control), POLLIN, 0 } };
+
+	poll(fds, GN_ARRAY_LEN(fds), GN_CPU_LOAD_WINDOW / GN_MSEC);
+	if (g->watching)
+		gn_cpu_load_poll(&g->machine);
+	/* None of these calls blocks. */
+	int r = handle_signals(g, err);
+
+	if (r == 0)
+		r = handle_messages(g, err);
+	if (r == 0)
+		gn_control_handle(g->run->control);
+	if (r == 0 && !g->done && gn_now() > g->end_by)
+		r = gn_fail(err, -EINTR,
+			    "interrupted; the guest kernel did not shut down in time and was killed");
+	return r == 0 && !g->done && !g->up && gn_now() > booted_by ? gn_vm_fail(g->vm, err) : r;
+}
+
+/*
+ * Estimate the guest memory that depends on the topology: the protocol state of the nodes, all of which is
+ * touched before the start; the log of membership beliefs; the capture buffers; neighbor tables,
+ * daemons and streams. TCP may use only half of the memory without being slowed down.
+ */
+static uint64_t own_memory(const struct gn_topology *t)
+{
+	enum { NEIGHBOR_BYTES = 512 }; /* bytes per neighbor entry in the kernel */
+	const struct gn_cluster cluster = gn_cluster_of(t);
+	const uint64_t members = cluster.members;
+	struct gn_sizes sizes = { 0 };
+
+	t->gossip.protocol->sizes(&cluster, &sizes);
+	return (t->capture ? GN_CAPTURE_MEMORY : 0) + (gn_any_check_pings(t) ? GN_CAPTURE_MEMORY : 0) +
+	       (t->ethernet ? t->ethernet->neighbors * NEIGHBOR_BYTES : 0) + gn_services_memory(t) +
+	       2 * gn_capacity_stream_memory(t) +
+	       members * ((uint64_t)sizes.head + sizes.body + sizes.shared + cluster.max_events) +
+	       (gn_tracks_membership(t->gossip.protocol, &cluster) ? members * members * GN_BELIEF_LOG_MEMORY
+								   : 0);
+}
+
+/* Count scheduled commands as a few programs, so that they and their TCP buffers have memory too. The
+ * same goes for a real disk, whose dirty pages the kernel writes early if memory is scarce. */
+static uint32_t programs_of(const struct gn_topology *t)
+{
+	enum { FOR_COMMANDS = 8, FOR_DISK = 16 };
+	uint32_t disks = 0;
+
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		disks += gn_has_real_disk(t, v);
+	return disks * FOR_DISK + t->gossip.n_runners - (t->gossip.by_programs ? 0 : t->gossip.n_members) +
+	       (t->n_commands ? FOR_COMMANDS : 0) + gn_client_instances(t);
+}
+
+/* The guest creates all host files as one user. Under root, choose the user of the programs with `writable:`.
+ */
+static int choose_users(struct guest_run *g, struct gn_err *err)
+{
+	const struct gn_topology *t = g->run->topology;
+
+	g->user = gn_invoking_user();
+	for (uint32_t v = 0; !geteuid() && v < t->n_nodes; v++) {
+		const struct gn_program *program = t->nodes[v].program;
+		struct gn_program_user u;
+
+		if (!program || !*program->writable)
+			continue;
+		const int r = gn_program_user(program, 0, &u, err);
+
+		if (r < 0)
+			return gn_wrap(err, r, "node %s", t->nodes[v].name);
+		if (!program->user)
+			g->user = u;
+		if (u.uid && g->writer.uid && u.uid != g->writer.uid)
+			return gn_fail(
+				err, -EINVAL,
+				"node %s: in the guest kernel, all programs with \"writable\" must run as the same user; give them the same \"user\"",
+				t->nodes[v].name);
+		if (u.uid)
+			g->writer = u;
+	}
+	return 0;
+}
+
+/* Give the files that the guest has created in the result to the owner of the result. */
+static void restore_owner(const struct guest_run *g)
+{
+	struct stat st;
+
+	if (g->writer.uid && stat(g->run->dir.path, &st) == 0)
+		gn_tree_chown(g->run->dir.path, g->writer.uid, st.st_uid, st.st_gid);
+}
+
+/* The guest does not outlive this process, so its run.db would otherwise show the run as killed. */
+static void end_out_of_memory(void *context)
+{
+	struct guest_run *g = context;
+
+	g->vm = gn_vm_free(g->vm);
+	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", g->run->dir.path);
+
+	restore_owner(g);
+	release_database(g);
+	if (!g->run->has_database)
+		gn_result_dir_keep_logs(&g->run->dir, "out of memory");
+	else if (!g->done)
+		gn_store_record_out_of_memory(db);
+}
+
+static int boot_and_loop(struct guest_run *g, struct gn_err *err)
+{
+	const struct gn_vm_options vo = { .argument = "guest",
+					  .nodes = g->run->topology->n_nodes,
+					  .programs = programs_of(g->run->topology),
+					  .own_memory = own_memory(g->run->topology),
+					  .disk_dir = gn_needs_node_dirs(g->run->topology) ? g->run->dir.path
+											   : NULL,
+					  .uid = g->writer.uid,
+					  .gid = g->writer.gid };
+	struct gn_status booting = { .phase = "booting" };
+	int r = gn_vm_start(&vo, &g->vm, err);
+
+	if (r < 0)
+		return r;
+	gn_on_out_of_memory(end_out_of_memory, g);
+	g->channel = gn_vm_channel(g->vm);
+	gn_run_status(g->run, &booting);
+	gn_control_set_channel(g->run->control, g->channel);
+	for (const gn_time booted_by = gn_now() + BOOT_TIMEOUT; r == 0 && !g->done;)
+		r = wait_and_handle(g, booted_by, err);
+	gn_forget_on_out_of_memory(g);
+	gn_control_set_channel(g->run->control, NULL);
+	g->vm = gn_vm_free(g->vm);
+	return r;
+}
+
+/* Check that the guest can access the topology file, the files that it references, and the result
+ * directory. */
+static int check_paths(const struct gn_run *run, struct gn_err *err)
+{
+	const char *file;
+	int r = gn_vm_check_path(run->dir.path, err);
+
+	for (size_t i = 0; r == 0 && (file = gn_topology_file(run->topology, i)); i++)
+		r = gn_vm_check_path(file, err);
+	return r;
+}
+
+int gn_run_in_guest(struct gn_run *run, struct gn_err *err)
+{
+	struct guest_run g = { .run = run, .guard = -1, .signals = GN_SIGNALS_NONE, .end_by = GN_NEVER };
+	int r = check_paths(run, err);
+
+	if (r == 0)
+		r = choose_users(&g, err);
+	if (r == 0)
+		r = gn_signals_open(&g.signals, err);
+	if (r == 0)
+		r = boot_and_loop(&g, err);
+	restore_owner(&g);
+	release_database(&g);
+	gn_signals_close(&g.signals);
+	return r < 0 ? r : g.status;
+}
