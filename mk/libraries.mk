@@ -51,25 +51,25 @@ PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 # The library and the vDSO that clock faults put into programs. They are embedded in the executable, and built
 # without sanitizers or the user's flags because they run in other programs. The digest keeps a compiler cache
 # from reusing an old image, and link-time optimization would hide the symbols that embedded.c defines.
-CLOCK_DISK := src/live/node/clock_disk
-EXCLUDED += $(CLOCK_DISK)/preload.c $(CLOCK_DISK)/vdso.c
+CLOCK := src/live/node/faults/clock
+EXCLUDED += $(CLOCK)/preload.c $(CLOCK)/vdso.c
 PRELOAD := build/preload/$(notdir $(lastword $(CC))).so
 VDSO := $(PRELOAD:.so=-vdso.so)
-$(PRELOAD) $(VDSO): $(CLOCK_DISK)/clock.h $(CLOCK_DISK)/settings.h src/util/time.h
-$(VDSO): $(CLOCK_DISK)/vdso.c $(CLOCK_DISK)/vdso.lds
+$(PRELOAD) $(VDSO): $(CLOCK)/clock.h src/live/node/faults/intercept/settings.h src/util/time.h
+$(VDSO): $(CLOCK)/vdso.c $(CLOCK)/vdso.lds
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
 	$(Q)case $$($(CC) -dumpmachine) in x86_64-*) \
 		$(CC) -std=gnu11 -D_GNU_SOURCE -Isrc -O2 $(WARN) $(if $(WERROR),-Werror) -shared -fPIC -s \
 		-ffreestanding -nostdlib -fno-stack-protector -fno-jump-tables -o $@.$$$$ $< \
-		-Wl,-T,$(CLOCK_DISK)/vdso.lds,-e,start,-soname,linux-vdso.so.1,--hash-style=both,-z,defs \
+		-Wl,-T,$(CLOCK)/vdso.lds,-e,start,-soname,linux-vdso.so.1,--hash-style=both,-z,defs \
 		-Wl,--build-id=none;; *) : >$@.$$$$;; esac && mv $@.$$$$ $@
-$(PRELOAD): $(CLOCK_DISK)/preload.c
+$(PRELOAD): $(CLOCK)/preload.c
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
 	$(Q)$(CC) -std=gnu11 -D_GNU_SOURCE -Isrc -O2 $(WARN) $(if $(WERROR),-Werror) -shared -fPIC -s \
 		-fstack-protector-strong -Wl,-z,relro,-z,now -o $@.$$$$ $< -ldl && mv $@.$$$$ $@
-build/%/$(CLOCK_DISK)/embedded.o: $(CLOCK_DISK)/embedded.c $(PRELOAD) $(VDSO)
+build/%/$(CLOCK)/embedded.o: $(CLOCK)/embedded.c $(PRELOAD) $(VDSO)
 	$(call say,CC,$<)
 	$(Q)mkdir -p $(@D)
 	$(Q)$(CC) $(FLAGS) -fno-lto -DGN_PRELOAD='"$(PRELOAD)"' -DGN_VDSO='"$(VDSO)"' \

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "hunt/kinds.h"
-#include "live/node/clock_disk/reach.h"
-#include "live/node/clock_disk/tracer.h"
+#include "live/node/faults/clock/reach.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/process/cgroups.h"
 #include "topo/clock_disk.h"
 #include "topo/client.h"

@@ -13,8 +13,8 @@
 #include <sys/prctl.h>
 #include <sys/uio.h>
 
-#include "live/node/clock_disk/damage.h"
-#include "live/node/clock_disk/disk.h"
+#include "live/node/faults/disk/damage.h"
+#include "live/node/faults/disk/disk.h"
 #include "models.h"
 #include "util/walk.h"
 

@@ -17,8 +17,8 @@
 #include <sys/uio.h>
 
 #include "live/disks/device.h"
-#include "live/node/clock_disk/damage.h"
-#include "live/node/clock_disk/disk.h"
+#include "live/node/faults/disk/damage.h"
+#include "live/node/faults/disk/disk.h"
 #include "util/walk.h"
 
 enum {

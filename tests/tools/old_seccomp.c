@@ -6,7 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "live/node/seccomp.h"
+#include "live/node/faults/intercept/seccomp.h"
 
 int main(int argc, char **argv)
 {

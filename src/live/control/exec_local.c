@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <termios.h>
 
-#include "live/node/clock_disk/tracer.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/node/container/container.h"
 #include "live/node/sandbox/sandbox.h"
 #include "util/log.h"

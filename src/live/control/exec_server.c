@@ -11,7 +11,7 @@
 
 #include "live/control/exec_local.h"
 #include "live/control/path_probe.h"
-#include "live/node/clock_disk/tracer.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/node/container/container.h"
 #include "live/node/sandbox/sandbox.h"
 #include "topo/variables.h"

@@ -9,7 +9,7 @@
 #define GN_LIVE_DISKS_DEVICE_H
 
 #include "live/disks/file_systems.h"
-#include "live/node/clock_disk/settings.h"
+#include "live/node/faults/intercept/settings.h"
 
 /* The memory that the device shares with its parent, and with no other child of that parent. */
 struct gn_device_state {

@@ -7,10 +7,10 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
-#include "live/node/clock_disk/disk.h"
-#include "live/node/clock_disk/reach.h"
-#include "live/node/clock_disk/setup.h"
-#include "live/node/clock_disk/tracer.h"
+#include "live/node/faults/disk/disk.h"
+#include "live/node/faults/clock/reach.h"
+#include "live/node/faults/setup.h"
+#include "live/node/faults/clock/tracer.h"
 #include "store/disk_damage.h"
 #include "store/no_effect.h"
 #include "topo/clock_disk.h"

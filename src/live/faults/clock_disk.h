@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The main process's side of clock and disk faults: it checks that they can work, and publishes each node's
- * current faults to the code in live/node/clock_disk. */
+ * current faults to the code in live/node/faults. */
 #ifndef GN_LIVE_FAULTS_CLOCK_DISK_H
 #define GN_LIVE_FAULTS_CLOCK_DISK_H
 

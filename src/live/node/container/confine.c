@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 
-#include "live/node/clock_disk/tracer.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/node/container/launch.h"
 #include "util/fd_passing.h"
 #include "util/privileges.h"
@@ -251,7 +251,7 @@ static const struct rule with_one_id[] = {
 };
 
 struct filter {
-	struct sock_filter code[256 + GN_CLOCK_FILTER_MAX];
+	struct sock_filter code[256 + GN_FILTER_EXTENSION_MAX];
 	unsigned short n;
 	bool has_listener;
 };

@@ -14,8 +14,8 @@
 #include <sys/stat.h>
 
 #include "live/net/sysctls.h"
-#include "live/node/clock_disk/reach.h"
-#include "live/node/clock_disk/setup.h"
+#include "live/node/faults/clock/reach.h"
+#include "live/node/faults/setup.h"
 #include "live/node/container/stage.h"
 #include "live/node/mounts.h"
 #include "live/node/shm.h"

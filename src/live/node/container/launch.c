@@ -21,8 +21,8 @@
 #include <sys/vfs.h>
 #include <termios.h>
 
-#include "live/node/clock_disk/setup.h"
-#include "live/node/clock_disk/tracer.h"
+#include "live/node/faults/setup.h"
+#include "live/node/faults/clock/tracer.h"
 #include "util/printable.h"
 #include "util/priority.h"
 #include "util/reaper.h"

@@ -4,7 +4,7 @@
 #define GN_LIVE_NODE_CONTAINER_LAUNCH_H
 
 #include "live/node/container/stage.h"
-#include "live/node/seccomp.h"
+#include "live/node/faults/intercept/seccomp.h"
 
 #define GN_CALL_FCHMODAT2 452 /* Linux 6.6 */
 

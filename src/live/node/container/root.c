@@ -11,7 +11,7 @@
 #include <sys/vfs.h>
 
 #include "live/net/sysctls.h"
-#include "live/node/clock_disk/settings.h"
+#include "live/node/faults/intercept/settings.h"
 #include "live/node/container/stage.h"
 #include "topo/clock_disk.h"
 #include "util/text.h"

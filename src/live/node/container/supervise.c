@@ -10,7 +10,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
-#include "live/node/clock_disk/setup.h"
+#include "live/node/faults/setup.h"
 #include "live/node/container/launch.h"
 #include "util/spawn.h"
 #include "util/walk.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/node/clock_disk/tracer.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/node/sandbox/sandbox.h"
 
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 
 #include "live/net/sysctls.h"
-#include "live/node/clock_disk/setup.h"
+#include "live/node/faults/setup.h"
 #include "live/node/container/container.h"
 #include "live/node/shared.h"
 #include "live/node/shm.h"

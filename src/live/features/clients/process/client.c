@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#include "live/node/clock_disk/setup.h"
+#include "live/node/faults/setup.h"
 #include "live/node/container/container.h"
 #include "live/node/sandbox/sandbox.h"
 #include "topo/networks.h"

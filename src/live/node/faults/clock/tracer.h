@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Clock faults for any executable, on x86-64. The seccomp filter stops each execve() and each call that has a
+ * timeout. A new thread of the process that serves the filter then traces the caller with ptrace(2), for that
+ * one call only. After an execve(), it replaces the program's vDSO with vdso.c. In other calls, it converts
+ * the timeout to true time, and it is not needed for those while the node's clock is right.
+ *
+ * The tracer is a thread because Yama lets only ancestors trace. A process serves only one node, so the state
+ * is per process.
+ */
+#ifndef GN_LIVE_NODE_FAULTS_CLOCK_TRACER_H
+#define GN_LIVE_NODE_FAULTS_CLOCK_TRACER_H
+
+#include "live/node/faults/clock/waits.h"
+
+/* Return whether the programs of a node with the preparation @prepared are traced. If they have clock faults
+ * and are not, they get the preloaded library. */
+bool gn_clock_is_traced(unsigned prepared);
+
+/* Switch the functions below on. With @reports, a process that a fault cannot reach fails the run. */
+void gn_clock_tracer_init(struct gn_clock_disk_settings *settings, bool reports);
+
+/* Like gn_timed_calls_filter(), but write nothing unless the tracer is switched on. */
+unsigned short gn_clock_filter(struct sock_filter code[GN_FILTER_EXTENSION_MAX]);
+
+/* If the call @n concerns the clock, answer it on @listener, now or from another thread, and return true. */
+bool gn_clock_answer(int listener, const struct seccomp_notif *n);
+
+/* Like execvp(). A fork of a supervisor must not be traced, because it has the supervisor's memory. With the
+ * tracer switched on, it therefore executes the vDSO's image first, which executes the program. */
+int gn_clock_execvp(const char *name, char *const words[]);
+
+#endif

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * Disk faults, by seccomp user notification (seccomp_unotify(2)). A filter stops the calls of a program that
+ * concern files, and the supervisor lets each call continue, delays it or fails it. This needs no privileges,
+ * works for any executable, and leaves the machine's disk alone.
+ */
+#ifndef GN_LIVE_NODE_FAULTS_DISK_DISK_H
+#define GN_LIVE_NODE_FAULTS_DISK_DISK_H
+
+#include "live/node/faults/intercept/calls.h"
+#include "live/node/faults/disk/undo_log.h"
+#include "util/loop.h"
+
+/* Answer the calls that arrive on @listener from @loop, until the filter's last process has exited. The
+ * function takes over @listener. */
+void gn_disk_serve(struct gn_event_loop *loop, int listener, const struct gn_undo_log *log);
+
+#endif
