@@ -4,7 +4,8 @@
 
 The layers are directories of src/, from the bottom up. Dependencies are #include lines and the symbols
 that the object files in BUILD refer to. No directories may form a cycle, and neither may the modules of the
-ACYCLIC directories. docs/design.md must describe every directory.
+ACYCLIC directories. The CORE of a run reaches features only through their table. CONTRIBUTING.md must
+describe every directory.
 """
 import graphlib
 import re
@@ -14,6 +15,12 @@ import tempfile
 from pathlib import Path
 
 ACYCLIC = ("live/netlink/", "live/shaper/", "live/net/")
+CORE = ("live/phases/", "live/roles/")
+FEATURE_TABLE = "live/features/features"
+# The parts of features that lie outside live/features, because supervisors or faults use them too.
+FEATURE_PARTS = ("live/node/container/", "live/node/faults/", "live/node/exchange/", "live/disks/",
+                 "live/net/services/", "live/faults/clock", "live/faults/disk", "live/faults/files",
+                 "live/control/capture", "image/")
 
 
 def symbols(*arguments):
@@ -44,6 +51,12 @@ def dependencies(build):
             yield module, defined[name], f"src/{module}.c uses {name} of {defined[name]}.c"
 
 
+def bypasses_feature_table(user, used):
+    if used.startswith("live/features/"):
+        return FEATURE_TABLE not in (user, used) and user.split("/")[:3] != used.split("/")[:3]
+    return user.startswith(CORE) and used.startswith(FEATURE_PARTS)
+
+
 def layer_errors(build, layers):
     def level(module):
         for directory in map(str, Path(module).parents):
@@ -55,6 +68,8 @@ def layer_errors(build, layers):
     for user, used, reason in dependencies(build):
         if level(used) > level(user):
             yield f"{reason}, which is in a higher layer"
+        if bypasses_feature_table(user, used):
+            yield f"{reason}, which belongs to a feature; use a step of live/phases/feature.h"
         if Path(user).parent != Path(used).parent:
             directories.setdefault(Path(user).parent, {}).setdefault(Path(used).parent, reason)
         if user != used and user.startswith(ACYCLIC):
@@ -74,10 +89,10 @@ def cycle_errors(graph):
 
 
 def map_errors():
-    described = set(re.findall(r"^\| `([a-z_/]+)` \|", Path("docs/design.md").read_text(), re.M))
+    described = set(re.findall(r"^\| `([a-z_/]+)` \|", Path("CONTRIBUTING.md").read_text(), re.M))
     existing = {str(path.parent.relative_to("src")) for path in Path("src").rglob("*.*") if path.is_file()}
-    yield from (f"docs/design.md does not describe src/{name}" for name in sorted(existing - described))
-    yield from (f"docs/design.md describes the missing src/{name}" for name in sorted(described - existing))
+    yield from (f"CONTRIBUTING.md does not describe src/{name}" for name in sorted(existing - described))
+    yield from (f"CONTRIBUTING.md describes the missing src/{name}" for name in sorted(described - existing))
 
 
 def plugin_errors():

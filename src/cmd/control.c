@@ -13,7 +13,7 @@
 #include "config/scalar.h"
 #include "config/units.h"
 #include "config/verbs.h"
-#include "live/features/capture/manual_capture.h"
+#include "live/control/capture.h"
 #include "live/control/client.h"
 #include "live/control/entry.h"
 #include "live/control/path_probe.h"

@@ -76,7 +76,7 @@ static void examine_user_namespaces(void)
 	print_finding("user namespaces", state, "live runs on this kernel without root", why.text);
 }
 
-static bool is_replaced_by_userspace_shaper(const struct gn_feature *f)
+static bool is_replaced_by_userspace_shaper(const struct gn_kernel_feature *f)
 {
 	return !strcmp(f->name, "netem") || !strcmp(f->name, "ifb") ||
 	       !strcmp(f->name, "eBPF at interfaces") || !strcmp(f->name, "nf_tables for bridges");
@@ -90,7 +90,7 @@ static bool examine_kernel(void)
 	printf("\nNetwork features of this kernel\n");
 	examine_user_namespaces();
 	for (size_t i = 0; gn_network_feature(i); i++) {
-		const struct gn_feature *f = gn_network_feature(i);
+		const struct gn_kernel_feature *f = gn_network_feature(i);
 		const enum gn_module_state module = gn_network_module_state(f);
 
 		if (module != GN_MODULE_SETTLED) {

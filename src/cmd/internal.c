@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
-#include "live/features/capture/manual_capture.h"
+#include "live/control/capture.h"
 #include "live/control/path_probe.h"
 #include "live/net/services/dhcp.h"
 #include "live/roles/start.h"

@@ -4,7 +4,7 @@
 
 #include "cmd/cmd.h"
 #include "live/roles/start.h"
-#include "live/roles/test_command.h"
+#include "live/control/test_command.h"
 #include "remote/agent/coordinator.h"
 #include "report/junit.h"
 #include "sim/simulated_run.h"
@@ -77,8 +77,8 @@ int cmd_run(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct 
 				      .shaper = o->shaper,
 				      .keep_data = o->keep_data,
 				      .wanted = { .quiet = o->verbosity < 0, .no_report = o->no_report },
-				      .publishes_ports = true,
-				      .free_ports = o->free_ports,
+				      .listening =
+					      o->free_ports ? GN_LISTEN_ON_FREE_PORTS : GN_LISTEN_AS_PLANNED,
 				      .test = o->command ? &test : NULL,
 				      .writes_junit = true,
 				      .junit = o->junit,

@@ -104,4 +104,7 @@ int gn_result_dir_find(const char *run, char **ret, struct gn_err *err);
  */
 int gn_result_dir_find_any(const char *result, char **ret, bool *ret_study, struct gn_err *err);
 
+/* Load the topology of the live run whose result directory is @dir. */
+int gn_result_topology(const char *dir, struct gn_topology **ret, struct gn_err *err);
+
 #endif

@@ -25,9 +25,8 @@ struct gn_dispatcher;
 struct gn_topology;
 
 struct gn_control_options {
-	const char *name;  /* name of the run */
-	const char *dir;   /* result directory, an absolute path */
-	const char *ports; /* lines that describe the published ports, or NULL */
+	const char *name; /* name of the run */
+	const char *dir;  /* result directory, an absolute path */
 	uint32_t nodes;
 	pid_t test_guard; /* the ancestor of all processes of the test command, or 0 */
 	/* The borrowed connections of a coordinator, or NULL. Commands are relayed to the agents. */
@@ -62,8 +61,8 @@ void gn_control_handle(struct gn_control_server *s);
  */
 void gn_control_set_phase(struct gn_control_server *s, const char *phase);
 
-/* Add a @line, without a newline, to the description of the published ports. */
-void gn_control_add_port(struct gn_control_server *s, const char *line);
+/* Append @text to the lines that describe the published ports. */
+void gn_control_add_ports(struct gn_control_server *s, const char *text);
 
 /* The callbacks through which the control socket's server reaches the nodes of a network on the host
  * kernel. A coordinator needs only @count and @topology. All fields are borrowed. */

@@ -114,6 +114,7 @@ struct client {
 
 struct gn_control_server {
 	struct gn_control_options o; /* strings are owned */
+	char *ports;		     /* see gn_control_add_ports() */
 	char phase[24];
 	char name[32]; /* name of the socket */
 	gn_time start;
@@ -245,7 +246,7 @@ static void end_agent_sessions(struct gn_control_server *s)
 static void send_info(const struct gn_control_server *s, struct client *c)
 {
 	enum { PORTS_TEXT_MAX = GN_MESSAGE_MAX - 4096 };
-	const char *all = s->o.ports;
+	const char *all = s->ports;
 	GN_CLEANUP(gn_free_p)
 	char *ports = gn_format("%.*s%s", PORTS_TEXT_MAX, all,
 				strlen(all) > PORTS_TEXT_MAX ? "...\nthe result's log lists the other ports\n"
@@ -615,7 +616,7 @@ int gn_control_open(const struct gn_control_options *o, struct gn_control_server
 	s->o = *o;
 	s->o.name = gn_strdup(o->name);
 	s->o.dir = gn_strdup(o->dir);
-	s->o.ports = gn_strdup(o->ports ? o->ports : "");
+	s->ports = gn_strdup("");
 	s->start = gn_now();
 	s->listener = s->in_node.fd = -1;
 	s->loop = (struct gn_event_loop)GN_EVENT_LOOP_NONE;
@@ -643,7 +644,7 @@ struct gn_control_server *gn_control_free(struct gn_control_server *s)
 	gn_event_loop_close(&s->loop);
 	free((void *)(uintptr_t)s->o.name);
 	free((void *)(uintptr_t)s->o.dir);
-	free((void *)(uintptr_t)s->o.ports);
+	free(s->ports);
 	free(s);
 	return NULL;
 }
@@ -663,12 +664,12 @@ void gn_control_set_phase(struct gn_control_server *s, const char *phase)
 	snprintf(s->phase, sizeof(s->phase), "%s", phase);
 }
 
-void gn_control_add_port(struct gn_control_server *s, const char *line)
+void gn_control_add_ports(struct gn_control_server *s, const char *text)
 {
-	char *longer = gn_format("%s%s\n", s->o.ports, line);
+	char *longer = gn_format("%s%s", s->ports, text);
 
-	free((void *)(uintptr_t)s->o.ports);
-	s->o.ports = longer;
+	free(s->ports);
+	s->ports = longer;
 }
 
 void gn_control_set_network(struct gn_control_server *s, const struct gn_control_network *network)

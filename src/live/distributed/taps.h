@@ -10,8 +10,9 @@
 #ifndef GN_LIVE_DISTRIBUTED_TAPS_H
 #define GN_LIVE_DISTRIBUTED_TAPS_H
 
-#include "live/features/capture/manual_capture.h"
 #include "live/channel/dispatcher.h"
+#include "live/net/network.h"
+#include "live/shaper/tap.h"
 
 /* The messages through which the coordinator captures packets on the links of its agents. */
 

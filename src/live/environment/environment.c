@@ -219,14 +219,14 @@ static int probe_rootless(const void *feature, struct gn_err *err)
 	return r ? r : gn_network_probe(feature, err);
 }
 
-int gn_environment_probe(const struct gn_feature *f, struct gn_err *err)
+int gn_environment_probe(const struct gn_kernel_feature *f, struct gn_err *err)
 {
 	return needs_user_namespace() ? gn_run_in_child(probe_rootless, f, err) : gn_network_probe(f, err);
 }
 
 static bool has_netem(void)
 {
-	const struct gn_feature *f = gn_network_feature(0);
+	const struct gn_kernel_feature *f = gn_network_feature(0);
 
 	for (size_t i = 1; strcmp(f->name, "netem"); i++)
 		f = gn_network_feature(i);

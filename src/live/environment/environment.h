@@ -11,7 +11,7 @@
 #include "util/environment.h"
 #include "util/err.h"
 
-struct gn_feature;
+struct gn_kernel_feature;
 
 /**
  * gn_environment_plan() - decide how the topology would run, without any effect on this process.
@@ -30,6 +30,6 @@ int gn_environment_choose(const struct gn_topology *t, const char *kernel, const
 			  struct gn_environment *ret, struct gn_err *err);
 
 /* Like gn_network_probe(), but inside a user namespace if a run of this process would need one. */
-int gn_environment_probe(const struct gn_feature *f, struct gn_err *err);
+int gn_environment_probe(const struct gn_kernel_feature *f, struct gn_err *err);
 
 #endif

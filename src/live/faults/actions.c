@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes one action and records it. In a distributed run, the agents execute and the coordinator records.
  */
-#include "live/faults/clock_disk.h"
+#include "live/faults/clock.h"
+#include "live/faults/disk.h"
 #include "live/faults/files.h"
 #include "live/shaper/shaper.h"
 #include "util/alloc.h"
@@ -218,6 +219,39 @@ int gn_faults_record_reported(struct gn_live_faults *c, const struct queued *q, 
 
 /* ---- executing ---- */
 
+int gn_faults_check_targets(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err)
+{
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && a->clock_disk && !a->ends && i < a->n_targets; i++) {
+		if (!gn_is_local(c->o.topology, a->targets[i]))
+			continue;
+		if (a->what == GN_ACTION_CLOCK)
+			r = gn_faults_check_clock(c, a, a->targets[i], err);
+		else if (a->what == GN_ACTION_DISK)
+			r = gn_faults_check_disk(c, a, a->targets[i], err);
+	}
+	return r;
+}
+
+/* All targets are checked before the first one changes, so that the fault hits all of them or none. */
+static int change_settings(struct gn_live_faults *c, const struct gn_action *a, uint32_t i, int64_t t,
+			   struct gn_err *err)
+{
+	uint32_t first = 0;
+
+	while (!gn_is_local(c->o.topology, a->targets[first]))
+		first++;
+	if (i == first && gn_faults_check_targets(c, a, err) < 0)
+		return -EINVAL;
+	if (a->what == GN_ACTION_CLOCK) {
+		gn_faults_change_clock(c, a, a->targets[i], t);
+		return 0;
+	}
+	gn_faults_change_disk(c, a, a->targets[i], t);
+	return gn_faults_update_space(c, a->targets[i], err);
+}
+
 /* A fault is timestamped after it is injected and before it is cleared, so it is certainly active between
  * the times of the two rows. */
 int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,
@@ -225,11 +259,9 @@ int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint3
 {
 	*row = (struct action_result){ .t = elapsed(c), .note = "" };
 	int r = a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK
-			? gn_clock_disk_act(c->o.clock_disk, a, i, row->t, &c->futile, err)
+			? change_settings(c, a, i, row->t, err)
 			: 0;
 
-	if (r == 0 && a->what == GN_ACTION_DISK)
-		r = gn_faults_update_space(c, a->targets[i], err);
 	if (r == 0)
 		r = targets_nodes(a) ? gn_faults_act_on_node(c, a, i, row, err)
 				     : gn_faults_act_on_network(c, a, row, err);

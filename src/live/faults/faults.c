@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "live/control/entry.h"
+#include "live/faults/clock.h"
+#include "live/faults/disk.h"
 #include "live/faults/files.h"
 #include "live/faults/orders.h"
 #include "live/faults/publish.h"
@@ -115,6 +117,16 @@ static void warn_of_late_faults(const struct gn_live_faults *c)
 			       (double)q->at / GN_SEC);
 			return;
 		}
+}
+
+int gn_live_faults_end_nodes(struct gn_live_faults *c, struct gn_err *err)
+{
+	gn_faults_end_clocks(c);
+	gn_faults_end_disks(c);
+	for (uint32_t v = 0; c->file_jobs && v < c->o.topology->n_nodes; v++)
+		if (gn_faults_await_files(c, v, err) < 0)
+			return gn_wrap(err, -EIO, "node %s", c->o.topology->nodes[v].name);
+	return 0;
 }
 
 int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
@@ -288,7 +300,6 @@ int gn_live_faults_prepare(struct gn_live_faults *c, struct gn_err *err)
 	const gn_time end = gn_now() + PREPARE_BATCH;
 	int r = 1;
 
-	gn_manual_taps_poll(&c->taps);
 	if (c->issuer) {
 		announce(c, gn_now() + PREPARE_AHEAD);
 		return 0;
@@ -545,16 +556,13 @@ int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_
 			  struct gn_err *err)
 {
 	const int64_t now = elapsed(c);
-	const size_t verb = strlen(GN_PUBLISH_VERB), captures = strlen(GN_CAPTURE_VERB);
+	const size_t verb = strlen(GN_PUBLISH_VERB);
 
 	*ret = (struct gn_acted){ .t = now };
 	if (now < 0)
 		return gn_fail(err, -EINPROGRESS, "the run has not started yet");
 	if (!strncmp(text, GN_PUBLISH_VERB, verb))
 		return gn_publish_manual(c->o.nodes, c->o.network, c->o.events, text + verb, err);
-	if (!strncmp(text, GN_CAPTURE_VERB, captures))
-		return gn_manual_taps_add(&c->taps, c->o.network, c->o.topology, text + captures, c->o.start,
-					  (uint64_t *)&ret->t, err);
 	if (!strncmp(text, GN_AWAIT_ROLL_VERB, strlen(GN_AWAIT_ROLL_VERB)))
 		return gn_rolls_result(c, strtoull(text + strlen(GN_AWAIT_ROLL_VERB), NULL, 10), ret, err);
 	int r = gn_faults_answer(c, text, ret, err);
@@ -608,8 +616,9 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	gn_issuer_free(c);
 	gn_order_runner_free(c);
 	gn_faults_files_done(c);
+	gn_faults_clocks_done(c);
+	gn_faults_disks_done(c);
 	gn_rolls_done(c);
-	gn_manual_taps_done(&c->taps);
 	for (size_t i = 0; i < c->n_manual; i++)
 		gn_actions_done(&c->manual_actions[i]);
 	free(c->manual_actions);

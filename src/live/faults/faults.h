@@ -19,20 +19,26 @@ struct gn_live_faults;
 /* The interval at which selectors with `within` try again. */
 #define GN_CHOICE_RETRY (10 * GN_MSEC)
 
+/* What the features of a run provide for its faults. Each field is NULL without its feature. */
+struct gn_fault_support {
+	struct gn_clock_disk_settings **settings; /* by node; NULL for one that is not prepared */
+	struct gn_disks *disks;
+	const _Atomic uint64_t
+		*bypasses; /* by node: the transfers through published ports that crossed no link */
+};
+
 struct gn_live_faults_options {
 	const struct gn_topology *topology; /* all borrowed */
 	struct gn_network *network;
 	struct gn_nodes *nodes;
 	struct gn_cgroups *cgroups;
-	struct gn_clock_disk *clock_disk;
-	const struct gn_disks *disks;
+	struct gn_fault_support support;
 	struct gn_collector *collector;
 	struct gn_store *store;
 	const char *dir; /* of the result */
 	gn_time began;	 /* when the setup began, CLOCK_MONOTONIC */
 	gn_time start;	 /* start of the run, CLOCK_MONOTONIC */
 	enum gn_shaper_kind shaper;
-	const _Atomic uint64_t *bypasses;   /* see gn_ports_bypasses() */
 	struct gn_command_runners *runners; /* of the scheduled commands */
 	/* The connections of a distributed run, or NULL. An agent has a reporter instead of a collector. */
 	struct gn_dispatcher *dispatcher;
@@ -105,10 +111,9 @@ int gn_live_faults_settle(struct gn_live_faults *c, struct gn_err *err);
  * because their node was dead. Call this function after the run, once the nodes' ring buffers are empty. */
 int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err);
 
-/* Once the local nodes have stopped, wait for the rollbacks of their files, and record what the disk faults
- * did.
- * @c may be NULL. */
-int gn_live_faults_end_disks(struct gn_live_faults *c, struct gn_err *err);
+/* Once the local nodes have stopped, wait for the rollbacks of their files, and record what the clock and
+ * disk faults did. */
+int gn_live_faults_end_nodes(struct gn_live_faults *c, struct gn_err *err);
 
 /* Return the longest time, in ns, by which a scheduled action ran late, with the name of that action. The
  * value is NAN if no action ran. */
@@ -131,9 +136,8 @@ gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c);
 
 /**
  * gn_live_faults_manual() - execute a request that a user sends to a running network.
- * @text: a schedule entry in YAML, such as a fault; GN_PUBLISH_VERB followed by a node and a payload; or
- * GN_CAPTURE_VERB followed by packet capture settings.
- * @ret: when the request took effect (for a capture, the capture's ID), and which nodes its selectors chose.
+ * @text: a schedule entry in YAML, such as a fault, or GN_PUBLISH_VERB followed by a node and a payload.
+ * @ret: when the request took effect, and which nodes its selectors chose.
  *
  * If the entry has a duration (`for:`), the action that undoes it is scheduled too.
  *

@@ -10,9 +10,10 @@
 #include <sys/resource.h>
 
 #include "live/disks/disks.h"
-#include "live/faults/clock_disk.h"
+#include "live/disks/disks.h"
 #include "live/faults/programs.h"
 #include "live/node/faults/disk/damage.h"
+#include "live/node/faults/disk/undo_log.h"
 #include "live/node/faults/setup.h"
 #include "live/node/container/container.h"
 #include "live/node/shared.h"
@@ -138,7 +139,7 @@ static void empty_memory(struct task *k, int dir, const char *name, const char *
 /* The supervisor exits after all other processes of its namespace. */
 static int await_power_loss(const struct task *k, int netns, struct gn_err *err)
 {
-	const struct gn_device *device = gn_disk_of(k->c->o.disks, k->node);
+	const struct gn_device *device = gn_disk_of(k->c->o.support.disks, k->node);
 	GN_CLEANUP(gn_close_p) int file GN_UNUSED = device ? device->file : -1;
 	const int r = gn_die_with_parent_fd(k->parent, err);
 
@@ -146,7 +147,7 @@ static int await_power_loss(const struct task *k, int netns, struct gn_err *err)
 		gn_wait_for(k->supervisor, POLLIN, GN_NEVER);
 	return r < 0 || !device || k->a->what != GN_ACTION_POWER_OFF
 		       ? r
-		       : gn_disk_recover(k->c->o.disks, k->node, netns, k->mounts, err);
+		       : gn_disk_recover(k->c->o.support.disks, k->node, netns, k->mounts, err);
 }
 
 static int damage(struct task *k, struct gn_err *err)
@@ -199,7 +200,7 @@ static int start(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 	GN_CLEANUP(gn_close_p) int parent = pidfd_open(getpid(), 0);
 	GN_CLEANUP(gn_close_p) int reports = memfd_create("damage", MFD_CLOEXEC);
 	GN_CLEANUP(gn_close_p) int hosts = -1;
-	const struct gn_device *device = gn_disk_of(c->o.disks, node);
+	const struct gn_device *device = gn_disk_of(c->o.support.disks, node);
 	GN_CLEANUP(gn_close_p)
 	int mounts = device ? gn_nodes_program_mntns(c->o.nodes, c->o.topology->nodes[node].name) : -1;
 	const int r = parent < 0 || reports < 0
@@ -221,7 +222,7 @@ static int start(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 		.ret_pidfd = &j->pidfd,
 	};
 
-	gn_disk_exempt(c->o.disks, node, true);
+	gn_disk_exempt(c->o.support.disks, node, true);
 	const pid_t pid = gn_spawn(&o, err);
 
 	if (pid == 0) {
@@ -261,6 +262,12 @@ static void record_gap(struct gn_live_faults *c, uint32_t node, enum gn_gap_kind
 	gn_store_gap(c->o.store, (struct gn_gap){ kind, c->file_jobs[node].t, node, .subject = subject });
 }
 
+/* Return whether the node has synced a file after a failed sync of it, since the last call. */
+static bool take_repeated_sync(struct gn_clock_disk_settings *s)
+{
+	return s && atomic_exchange(&s->failed_syncs, 0) && atomic_exchange(&s->has_repeated_sync, 0);
+}
+
 /* Record the gap, if any, that a report of a rollback stands for. */
 static void examine_rollback(struct gn_live_faults *c, uint32_t node, unsigned what, const char *path)
 {
@@ -270,7 +277,7 @@ static void examine_rollback(struct gn_live_faults *c, uint32_t node, unsigned w
 		record_gap(c, node, GN_GAP_SPARED_FILE, path);
 	else if (what == GN_DAMAGE_UNREACHABLE)
 		record_gap(c, node, GN_GAP_UNREACHABLE_FILE, path);
-	else if (what == END && gn_clock_disk_take_repeated_sync(c->o.clock_disk, node))
+	else if (what == END && take_repeated_sync(settings_of(c, node)))
 		record_gap(c, node, GN_GAP_REPEATED_SYNC, "the power loss");
 }
 
@@ -280,7 +287,7 @@ static void examine_real_disk(struct gn_live_faults *c, uint32_t node, const str
 
 	gn_store_damage(c->o.store, t, node, GN_DAMAGE_BLOCKS_LOST, "",
 			atomic_exchange(&device->state->lost, 0));
-	if (gn_disk_was_saved(c->o.disks, node, c->o.start + (gn_time)t))
+	if (gn_disk_was_saved(c->o.support.disks, node, c->o.start + (gn_time)t))
 		record_gap(c, node, GN_GAP_FOREIGN_SYNC, "the power loss");
 }
 
@@ -289,7 +296,7 @@ static void examine_real_disk(struct gn_live_faults *c, uint32_t node, const str
 static int collect(struct gn_live_faults *c, uint32_t node, struct action_result *row, struct gn_err *err)
 {
 	struct gn_file_job *j = &c->file_jobs[node];
-	const struct gn_device *device = gn_disk_of(c->o.disks, node);
+	const struct gn_device *device = gn_disk_of(c->o.support.disks, node);
 	GN_CLEANUP(gn_fclose_p) FILE *f = fdopen(j->reports, "r");
 	GN_CLEANUP(gn_free_p) char *text = NULL;
 	unsigned long long amount;
@@ -298,7 +305,7 @@ static int collect(struct gn_live_faults *c, uint32_t node, struct action_result
 
 	gn_wait_for(j->pidfd, POLLIN, gn_now() + JOB_TIMEOUT);
 	end_job(j);
-	gn_disk_exempt(c->o.disks, node, false);
+	gn_disk_exempt(c->o.support.disks, node, false);
 	if (!row && device)
 		examine_real_disk(c, node, device);
 	if (!f)
@@ -329,20 +336,30 @@ static int collect(struct gn_live_faults *c, uint32_t node, struct action_result
 		       "the process that damages its files was killed, or took more than a minute");
 }
 
+static bool is_recent(const struct gn_unsaved_change *u)
+{
+	return u->t + GN_WRITE_BACK_TIME > gn_wall_now();
+}
+
+/* Return whether a power loss would keep an unsynced change of data, @or_names, that was not saved. */
+static bool has_unsaved_change(const struct gn_clock_disk_settings *s, bool or_names)
+{
+	return s && (is_recent(&s->unsaved_data) || (or_names && is_recent(&s->unsaved_names)));
+}
+
 int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			struct gn_err *err)
 {
 	if (!c->o.topology->nodes[node].program)
 		return 0;
-	if (gn_disk_of(c->o.disks, node)) {
-		gn_disk_of(c->o.disks, node)->state->loses = a->loses ?: GN_LOSE_WRITES;
+	if (gn_disk_of(c->o.support.disks, node)) {
+		gn_disk_of(c->o.support.disks, node)->state->loses = a->loses ?: GN_LOSE_WRITES;
 		gn_faults_examine_spared(c, a, node, GN_GAP_FILE_OFF_DISK);
 	} else if (!a->loses) {
 		gn_store_damage(c->o.store, elapsed(c), node, GN_DAMAGE_ALL_KEPT, "", 0);
 		return 0;
 	}
-	const bool has_unsaved =
-		gn_clock_disk_has_unsaved(c->o.clock_disk, node, a->loses == GN_LOSE_METADATA);
+	const bool has_unsaved = has_unsaved_change(settings_of(c, node), a->loses == GN_LOSE_METADATA);
 	const int r = start(c, a, node, err);
 
 	if (r == 0 && has_unsaved)
@@ -357,14 +374,14 @@ bool gn_faults_is_damaging(const struct gn_live_faults *c, uint32_t node)
 
 int gn_faults_update_space(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
-	return gn_faults_is_damaging(c, node) ? 0 : gn_disk_update_space(c->o.disks, node, err);
+	return gn_faults_is_damaging(c, node) ? 0 : gn_disk_update_space(c->o.support.disks, node, err);
 }
 
 int gn_faults_await_files(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 {
 	if (!gn_faults_is_damaging(c, node))
 		return 0;
-	return collect(c, node, NULL, err) ?: gn_disk_update_space(c->o.disks, node, err);
+	return collect(c, node, NULL, err) ?: gn_disk_update_space(c->o.support.disks, node, err);
 }
 
 int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
@@ -380,15 +397,10 @@ int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint3
 	return r < 0 ? gn_wrap(err, r, "node %s", c->o.topology->nodes[node].name) : 0;
 }
 
-int gn_live_faults_end_disks(struct gn_live_faults *c, struct gn_err *err)
+void gn_faults_keep_files(const struct gn_live_faults *c, uint32_t node)
 {
-	if (!c)
-		return 0;
-	gn_clock_disk_end(c->o.clock_disk, &c->futile);
-	for (uint32_t v = 0; c->file_jobs && v < c->o.topology->n_nodes; v++)
-		if (gn_faults_await_files(c, v, err) < 0)
-			return gn_wrap(err, -EIO, "node %s", c->o.topology->nodes[v].name);
-	return gn_clock_disk_poll(c->o.clock_disk, err);
+	if (settings_of(c, node))
+		gn_undo_log_clear(settings_of(c, node));
 }
 
 void gn_faults_files_done(struct gn_live_faults *c)

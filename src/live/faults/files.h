@@ -22,6 +22,9 @@ int gn_faults_update_space(struct gn_live_faults *c, uint32_t node, struct gn_er
 int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 		      struct action_result *row, struct gn_err *err);
 
+/* Let no later power loss undo what has been done to the files of @node, whose processes have ended. */
+void gn_faults_keep_files(const struct gn_live_faults *c, uint32_t node);
+
 /* Kill the rollbacks that are still running. */
 void gn_faults_files_done(struct gn_live_faults *c);
 

@@ -3,7 +3,6 @@
 #ifndef GN_LIVE_FAULTS_INJECTOR_H
 #define GN_LIVE_FAULTS_INJECTOR_H
 
-#include "live/features/capture/manual_capture.h"
 #include "live/faults/faults.h"
 #include "live/shaper/shaper.h"
 #include "store/fault_log.h"
@@ -74,13 +73,14 @@ struct gn_live_faults {
 	/* The planned time of the latest action that was recorded as ground truth, and the recorded time. */
 	gn_time instant_planned, instant_recorded;
 	struct gn_measure lateness;
-	struct gn_manual_taps taps;
 	struct gn_mark *marks; /* the periods of `gossipnet mark` */
 	size_t n_marks, cap_marks;
 	struct gn_roll *rolls;		   /* the latest roll, or NULL */
 	struct gn_expected_crash *crashes; /* by node; NULL until an action expects a crash */
 	bool *counts_memory;		   /* by node: it has a memory cgroup; NULL until the first limit */
 	struct gn_file_job *file_jobs;	   /* by node; NULL until a fault damages files */
+	struct gn_node_clock *clocks;	   /* by node; NULL until the first clock fault */
+	struct gn_node_disk *disks;	   /* by node; NULL until the first disk fault */
 };
 
 /* The result of an action on one node, or on the network. */
@@ -99,6 +99,11 @@ struct action_result {
 static inline int64_t elapsed(const struct gn_live_faults *c)
 {
 	return (int64_t)(gn_now() - c->o.start);
+}
+
+static inline struct gn_clock_disk_settings *settings_of(const struct gn_live_faults *c, uint32_t node)
+{
+	return c->o.support.settings ? c->o.support.settings[node] : NULL;
 }
 
 static inline bool targets_nodes(const struct gn_action *a)
@@ -147,6 +152,9 @@ void gn_faults_advance_fired(struct gn_live_faults *c);
 /* Execute and record an action of a local run. @ret_t: non-NULL for a manual action, which has no planned
  * time. */
 int gn_faults_act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err);
+
+/* Return -EINVAL if @a is a clock or disk fault that one of its local targets cannot take. */
+int gn_faults_check_targets(struct gn_live_faults *c, const struct gn_action *a, struct gn_err *err);
 
 /* Execute an action on the network, or on its target node @i. @a->at is its planned time. */
 int gn_faults_execute(struct gn_live_faults *c, const struct gn_action *a, uint32_t i,

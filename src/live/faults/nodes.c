@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "live/disks/disks.h"
-#include "live/faults/clock_disk.h"
 #include "live/faults/files.h"
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
@@ -36,9 +35,9 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 
 	if (!c->o.nodes->processes[node].type) /* power-on also applies to a node without a process */
 		return 0;
-	gn_disk_exempt(c->o.disks, node, true);
+	gn_disk_exempt(c->o.support.disks, node, true);
 	gn_nodes_finish(c->o.nodes, node);
-	gn_disk_exempt(c->o.disks, node, false);
+	gn_disk_exempt(c->o.support.disks, node, false);
 	gn_faults_prepare_start(c, a, node);
 	gn_faults_expect_crash(c, a, node);
 	if (c->runner)
@@ -283,7 +282,7 @@ static int power_on(struct gn_live_faults *c, uint32_t node, struct gn_err *err)
 		if (gn_network_owner(c->o.topology, v) == node)
 			gn_nodes_finish(c->o.nodes, v);
 	if (!gn_faults_is_damaging(c, node))
-		gn_clock_disk_keep_files(c->o.clock_disk, node);
+		gn_faults_keep_files(c, node);
 	int r = gn_faults_await_files(c, node, err);
 
 	if (r == 0)

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "live/distributed/mirror.h"
-#include "live/faults/clock_disk.h"
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
 #include "util/alloc.h"
@@ -240,7 +239,7 @@ static int check_manual(struct gn_live_faults *c, const struct gn_actions *parse
 
 	return r < 0 || !parsed->n || parsed->actions->selection
 		       ? r
-		       : gn_clock_disk_check_action(c->o.clock_disk, parsed->actions, err);
+		       : gn_faults_check_targets(c, parsed->actions, err);
 }
 
 /* Planning fails if the entry names a file that this machine lacks. The plan still takes its numbers. */

@@ -114,10 +114,10 @@ static void count_bypasses(const struct gn_live_faults *c, const struct gn_actio
 {
 	const struct gn_topology *t = c->o.topology;
 
-	if (!c->o.bypasses || targets_nodes(a))
+	if (!c->o.support.bypasses || targets_nodes(a))
 		return;
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		const uint64_t n = c->o.bypasses[v];
+		const uint64_t n = c->o.support.bypasses[v];
 
 		ret->bypassing += n;
 		ret->bypassing_own += n && concerns_paths_to(t, a, v) ? n : 0;
@@ -125,7 +125,7 @@ static void count_bypasses(const struct gn_live_faults *c, const struct gn_actio
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const uint32_t *ends = t->links[a->targets[i] / (a->what == GN_ACTION_SET ? 2 : 1)].node;
 
-		ret->bypassing_own += c->o.bypasses[ends[0]] + c->o.bypasses[ends[1]];
+		ret->bypassing_own += c->o.support.bypasses[ends[0]] + c->o.support.bypasses[ends[1]];
 	}
 }
 

@@ -7,7 +7,7 @@
 #include <signal.h>
 #include <string.h>
 
-#include "live/faults/clock_disk.h"
+#include "live/faults/files.h"
 #include "live/faults/injector.h"
 #include "live/node/program/process.h"
 #include "util/alloc.h"
@@ -116,7 +116,7 @@ void gn_faults_prepare_start(struct gn_live_faults *c, const struct gn_action *a
 	if (a->wipes) {
 		gn_faults_examine_spared(c, a, node, GN_GAP_UNWIPED_FILE);
 		atomic_store(&slice->orders.wipe, 1);
-		gn_clock_disk_keep_files(c->o.clock_disk, node);
+		gn_faults_keep_files(c, node);
 	}
 	/* The new supervisor needs time to start, and the program must not count as finished meanwhile. */
 	atomic_store(&slice->counters.done, 0);

@@ -245,3 +245,13 @@ void gn_fidelity_judge(const struct gn_measures *measures, struct gn_judgement *
 		}
 	}
 }
+
+/* A crash is the program's own doing, and lost records and unsent requests only hide what happened. */
+bool gn_verdict_has_disturbed_programs(const struct gn_judgement *verdict)
+{
+	for (enum gn_measure_id i = 0; i < GN_N_MEASURES; i++)
+		if (verdict->of[i].grade == GN_INVALID && i != GN_MEASURE_NODES_LOST &&
+		    i != GN_MEASURE_RECORDS_LOST && i != GN_MEASURE_CLIENT_UNSENT)
+			return true;
+	return false;
+}

@@ -103,4 +103,7 @@ struct gn_judgement {
  * thresholds, and store the grades and the overall verdict in @ret. @ret borrows strings from @measures. */
 void gn_fidelity_judge(const struct gn_measures *measures, struct gn_judgement *ret);
 
+/* Return whether the run is invalid for a reason that may have changed what its programs did. */
+bool gn_verdict_has_disturbed_programs(const struct gn_judgement *verdict);
+
 #endif

@@ -204,7 +204,7 @@ enum {
 	PACKET
 };
 
-static const struct gn_feature features[] = {
+static const struct gn_kernel_feature features[] = {
 	[NAMESPACES] = { "network namespaces", "every live run (one per node)", "CONFIG_NET_NS",
 			 .probe = NULL },
 	[VETH] = { "veth", "links", "CONFIG_VETH", .probe = probe_veth },
@@ -236,7 +236,7 @@ static const struct gn_feature features[] = {
 	[PACKET] = { "packet sockets", "the userspace shaper", "CONFIG_PACKET", .probe = probe_packet },
 };
 
-const struct gn_feature *gn_network_feature(size_t i)
+const struct gn_kernel_feature *gn_network_feature(size_t i)
 {
 	return i < GN_ARRAY_LEN(features) ? &features[i] : NULL;
 }
@@ -258,7 +258,7 @@ static int is_indexed(const char *module)
 }
 
 /* A container has no index, but the machine's kernel still loads modules for it. */
-enum gn_module_state gn_network_module_state(const struct gn_feature *f)
+enum gn_module_state gn_network_module_state(const struct gn_kernel_feature *f)
 {
 	GN_CLEANUP(gn_free_p) char *loaded = f->module ? gn_format("/sys/module/%s", f->module) : NULL;
 
@@ -271,7 +271,7 @@ enum gn_module_state gn_network_module_state(const struct gn_feature *f)
 
 static int try_feature(const void *feature, struct gn_err *err)
 {
-	const struct gn_feature *f = feature;
+	const struct gn_kernel_feature *f = feature;
 
 	if (unshare(CLONE_NEWNET))
 		return gn_wrap(err, gn_nl_fail(err, -errno, NULL), "cannot create a network namespace");
@@ -299,7 +299,7 @@ static bool means_missing(int code)
 	}
 }
 
-int gn_network_probe(const struct gn_feature *f, struct gn_err *err)
+int gn_network_probe(const struct gn_kernel_feature *f, struct gn_err *err)
 {
 	struct gn_err why;
 	const int r = gn_run_in_child(try_feature, f, &why);
@@ -404,7 +404,7 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(features); i++) {
 		const size_t used = strlen(missing.text);
-		const struct gn_feature *f = &features[i];
+		const struct gn_kernel_feature *f = &features[i];
 		struct gn_err one;
 		const bool adds_devices =
 			needed[i] && f->devices && gn_network_module_state(f) != GN_MODULE_SETTLED;

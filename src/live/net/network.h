@@ -39,7 +39,7 @@ struct gn_tunnels;
 int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind shaper, struct gn_err *err);
 
 /* A kernel feature that gossipnet uses, for `gossipnet doctor` and gn_network_check_kernel(). */
-struct gn_feature {
+struct gn_kernel_feature {
 	const char *name;   /* "netem", "veth", ... */
 	const char *use;    /* what needs it: "shaped links (delay, jitter, loss, rate)" */
 	const char *config; /* the kernel option, "CONFIG_NET_SCH_NETEM" */
@@ -57,17 +57,17 @@ enum gn_module_state {
 	GN_MODULE_UNKNOWN,  /* the module is not loaded, and may be installed */
 };
 
-enum gn_module_state gn_network_module_state(const struct gn_feature *f);
+enum gn_module_state gn_network_module_state(const struct gn_kernel_feature *f);
 
 /* Return entry @i of the list of kernel features that gossipnet uses, or NULL after the last entry. */
-const struct gn_feature *gn_network_feature(size_t i);
+const struct gn_kernel_feature *gn_network_feature(size_t i);
 
 /*
  * Try one kernel feature in a child process with a new network namespace. Return: 0 if it works; -EPERM if
  * the test is not permitted; -EOPNOTSUPP if the feature is missing; another -Exxx if the test could not
  * run.
  */
-int gn_network_probe(const struct gn_feature *f, struct gn_err *err);
+int gn_network_probe(const struct gn_kernel_feature *f, struct gn_err *err);
 
 /* Optional callback, called periodically while a network is built. Nodes with an ID below @wired have
  * their namespaces and addresses, but must not send yet. An error result aborts the build. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* What the control socket and `gossipnet exec` need of a running network: the nodes' namespaces and counters.
+/* What the control socket and `gossipnet exec` need of a running network: the nodes' namespaces and counters,
+ * and the answers to requests.
  */
 #include "live/control/exec_server.h"
 #include "live/phases/emulation.h"
-#include "live/node/container/container.h"
 
 int gn_emulation_netns(void *context, const char *name, struct gn_err *err)
 {
@@ -23,10 +23,20 @@ int gn_emulation_program(void *context, const char *name)
 {
 	const struct emulation *e = context;
 	uint32_t node;
+	int fd;
 
-	if (gn_node_find(e->t, name, &node, NULL) == 0 && gn_container_of(e->t, node))
-		return gn_container_open_stage(node, NULL);
+	if (gn_node_find(e->t, name, &node, NULL) == 0 &&
+	    GN_FEATURES_TRY(e->o->features, open_mounts, node, &fd))
+		return fd;
 	return gn_nodes_program_mntns(&e->nodes, name);
+}
+
+int gn_emulation_request(void *context, const char *text, struct gn_acted *ret, struct gn_err *err)
+{
+	const struct emulation *e = context;
+	const int r = gn_now() < e->start ? 0 : GN_FEATURES_TRY(e->o->features, answer, text, ret, err);
+
+	return r ? GN_MIN(r, 0) : gn_live_faults_manual(e->faults, text, ret, err);
 }
 
 int gn_emulation_exec_server(struct emulation *e, struct gn_channel *channel,

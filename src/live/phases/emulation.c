@@ -5,8 +5,6 @@
 
 #include "live/net/daemons/daemon.h"
 #include "live/phases/emulation.h"
-#include "live/faults/clock_disk.h"
-#include "live/node/container/container.h"
 #include "live/collector/states.h"
 #include "live/node/enter.h"
 #include "live/node/triggers.h"
@@ -205,7 +203,7 @@ static int faults(struct emulation *e, struct gn_err *err)
 				       GN_MIN(end, GN_MIN(gn_live_faults_next(e->faults), command)));
 		r = gn_live_faults_due(e->faults, err);
 		gn_live_states_follow_processes(e->collector.states);
-		gn_emulation_announce_targets(e);
+		GN_FEATURES_DO(e->o->features, after_faults);
 		if (r == 0 && e->commands)
 			r = gn_live_commands_due(e->commands, err);
 		if (r == 0)
@@ -231,22 +229,14 @@ static int collect(struct emulation *e, struct gn_err *err)
 int gn_emulation_poll_machine(struct emulation *e, struct gn_err *err)
 {
 	const gn_time next_fault = gn_live_faults_next(e->faults);
-	int r = gn_network_check(e->net, err) ?: gn_disks_poll(e->disks, err);
+	const int r = gn_network_check(e->net, err) ?: GN_FEATURES_TRY(e->o->features, check_health, err);
 
 	if (r < 0)
 		return r;
 	reap(e);
-	gn_disks_watch(e->disks, e->net);
 	gn_live_states_follow_processes(e->collector.states);
-	r = gn_clock_disk_poll(e->clock_disk, err);
-	gn_services_record(e->services, e->store);
 	gn_fidelity_poll(&e->monitor);
-	gn_usage_poll(e->usage, next_fault, e->store);
-	if (!gn_store_has_backlog(e->store))
-		gn_clock_disk_store_syncs(e->clock_disk, e->start,
-					  GN_MIN(gn_now() + GN_DRAIN_BUDGET, next_fault), e->store);
-	gn_clients_collect(e->clients, GN_MIN(gn_now() + GN_DRAIN_BUDGET, next_fault));
-	return r;
+	return GN_FEATURES_TRY(e->o->features, poll, next_fault, err);
 }
 
 int gn_emulation_collect(struct emulation *e, struct gn_err *err)
@@ -301,8 +291,7 @@ void gn_emulation_release_nodes(struct emulation *e)
 	const gn_time asleep = e->start - e->monitor.sampling_time - WAKE_MARGIN;
 
 	gn_nodes_go(&e->nodes, e->start);
-	gn_live_capture_begin(e->capture, e->start);
-	gn_usage_begin(e->usage, e->start);
+	GN_FEATURES_DO(e->o->features, set_start);
 	while (!e->interrupted && gn_now() < asleep)
 		gn_event_loop_run_once(&e->loop, asleep);
 	gn_fidelity_begin(&e->monitor, &e->nodes, e->o->role->get_host_load != NULL);
@@ -326,7 +315,6 @@ static int begin_collecting(struct emulation *e, struct gn_err *err)
 		if (e->nodes.processes[node].absent) /* it starts later */
 			gn_collector_ended(&e->collector, e->t->nodes[node].member, 0, false);
 	e->collector.states = gn_live_states_new(&e->collector, &e->nodes);
-	gn_emulation_announce_targets(e);
 	return 0;
 }
 
@@ -338,15 +326,13 @@ int gn_emulation_begin_faults(struct emulation *e, struct gn_collector *collecto
 		.network = e->net,
 		.nodes = &e->nodes,
 		.cgroups = e->cgroups,
-		.clock_disk = e->clock_disk,
-		.disks = e->disks,
+		.support = e->support,
 		.collector = collector,
 		.store = e->store,
 		.dir = e->o->dir,
 		.began = e->began,
 		.start = e->start,
 		.shaper = e->o->environment.shaper,
-		.bypasses = e->o->bypasses,
 		.runners = e->runners,
 		.dispatcher = e->o->dispatcher,
 		.distribute = e->o->role->distribute_faults,
@@ -356,8 +342,7 @@ int gn_emulation_begin_faults(struct emulation *e, struct gn_collector *collecto
 		.context = e,
 	};
 
-	if (e->clients)
-		gn_clients_begin(e->clients, e->store, e->start);
+	GN_FEATURES_DO(e->o->features, begin);
 	const int r = gn_network_begin(e->net, e->start, err);
 
 	if (r == 0)
@@ -383,6 +368,39 @@ int gn_emulation_begin(struct emulation *e, struct gn_err *err)
 
 /* ---- the whole run ---- */
 
+static void tear_down(struct emulation *e)
+{
+	gn_dependencies_free(e->dependencies);
+	if (!e->ended) { /* the start has failed, and the nodes' files may explain why */
+		GN_FEATURES_DO(e->o->features, stop);
+		gn_nodes_stop(&e->nodes, &e->cancel);
+		GN_FEATURES_DO(e->o->features, save);
+	}
+	gn_priority_set(0, GN_PRIORITY_NORMAL);
+	if (e->store)
+		gn_store_close(e->store, NULL);
+	gn_fidelity_done(&e->monitor);
+	gn_losses_done(&e->losses);
+	gn_live_states_free(e->collector.states);
+	gn_collector_done(&e->collector);
+	gn_live_commands_free(e->commands);
+	gn_command_runners_free(e->runners);
+	gn_live_faults_free(e->faults);
+	GN_FEATURES_UNDO(e->o->features, detach);
+	gn_cgroups_free(e->cgroups);
+	e->o->role->stop_serving(e);
+	gn_tree_watch_free(e->trees);
+	gn_route_watch_free(e->routes);
+	gn_network_free(e->net);
+	gn_event_relay_free(e->events);
+	gn_nodes_done(&e->nodes);
+	GN_FEATURES_UNDO(e->o->features, destroy);
+	gn_triggers_close();
+	gn_event_loop_close(&e->loop);
+	gn_signals_close(&e->signals);
+	gn_close_p(&e->hosts);
+}
+
 int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, struct gn_err *err)
 {
 	struct emulation e = { .o = o,
@@ -401,6 +419,9 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	e.status = (struct gn_status){ .members = e.t->gossip.n_members,
 				       .n_events = e.t->n_events,
 				       .duration = e.t->until_done ? 0 : e.t->duration };
+	for (struct gn_feature *f = o->features; f->type; f++)
+		f->e = &e;
+	GN_FEATURES_DO(o->features, init);
 	gn_priority_set(0, GN_PRIORITY_HIGH);
 	int r = gn_hosts_open(e.t, &e.hosts, err);
 
@@ -411,39 +432,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 	if (r == 0)
 		r = o->role->run(&e, err);
 	*ret = e.outcome;
-	gn_dependencies_free(e.dependencies);
-	gn_disks_end_faults(e.disks);
-	gn_nodes_stop(&e.nodes, &e.cancel);
-	gn_disks_save(e.disks, NULL); /* the files may explain a failed start */
-	gn_priority_set(0, GN_PRIORITY_NORMAL);
-	if (e.store)
-		gn_store_close(e.store, NULL);
-	gn_usage_free(e.usage);
-	gn_fidelity_done(&e.monitor);
-	gn_losses_done(&e.losses);
-	gn_live_states_free(e.collector.states);
-	gn_collector_done(&e.collector);
-	gn_live_commands_free(e.commands);
-	gn_command_runners_free(e.runners);
-	gn_clients_free(e.clients);
-	free(e.targets);
-	gn_live_faults_free(e.faults);
-	gn_live_capture_free(e.capture);
-	gn_services_free(e.services);
-	gn_cgroups_free(e.cgroups);
-	o->role->stop_serving(&e);
-	gn_tree_watch_free(e.trees);
-	gn_route_watch_free(e.routes);
-	gn_network_free(e.net);
-	gn_event_relay_free(e.events);
-	gn_nodes_done(&e.nodes);
-	gn_containers_destroy();
-	gn_clock_disk_free(e.clock_disk);
-	gn_disks_free(e.disks);
-	gn_triggers_close();
-	gn_event_loop_close(&e.loop);
-	gn_signals_close(&e.signals);
-	gn_close_p(&e.hosts);
+	tear_down(&e);
 	return r;
 }
 

@@ -7,8 +7,6 @@
 #ifndef GN_LIVE_PHASES_EMULATION_H
 #define GN_LIVE_PHASES_EMULATION_H
 
-#include "live/features/capture/capture.h"
-#include "live/features/clients/clients.h"
 #include "live/distributed/messages.h"
 #include "live/environment/environment.h"
 #include "live/fidelity/losses.h"
@@ -18,8 +16,7 @@
 #include "live/faults/commands.h"
 #include "live/process/dependencies.h"
 #include "live/faults/publish.h"
-#include "live/net/services/services.h"
-#include "live/features/usage/usage.h"
+#include "live/phases/feature.h"
 #include "util/log.h"
 #include "util/signals.h"
 
@@ -69,9 +66,9 @@ struct gn_role {
 	/* Return whether the run continues for now despite an interrupt; or NULL. */
 	bool (*defers_interrupt)(struct emulation *e, enum gn_signals_request request);
 
-	/* ---- serving `gossipnet exec`, the published ports and manual faults ---- */
+	/* ---- serving `gossipnet exec` and manual faults ---- */
 
-	void (*serve_network)(struct emulation *e); /* e->net has been built */
+	void (*serve_network)(struct emulation *e); /* e->net has been built; or NULL */
 	void (*stop_serving)(struct emulation *e);  /* e->net, if it exists, is about to be freed */
 
 	/* ---- sharing the work of a distributed run ---- */
@@ -89,13 +86,13 @@ struct gn_role {
 
 	/* ---- for a role with nodes ---- */
 
-	/* Create e->net, and call gn_emulation_start_services() for an Ethernet topology. */
+	/* Create e->net, and call gn_emulation_on_links(). */
 	int (*build_network)(struct emulation *e, struct gn_err *err);
 	/* Return by when the nodes must be ready if their processes were started at @began. */
 	gn_time (*ready_deadline)(const struct emulation *e, gn_time began);
 	/* Pass on what the programs have done, if another process decides on their dependencies; or NULL. */
 	void (*report_progress)(struct emulation *e);
-	/* Empty the nodes' ring buffers for a moment while the run waits for its clients; NULL if the event
+	/* Empty the nodes' ring buffers for a moment while the run waits for a feature; NULL if the event
 	 * loop does that. */
 	bool (*drain)(struct emulation *e); /* false if the store has failed */
 	/* Report that a process has died unexpectedly. */
@@ -122,8 +119,10 @@ struct gn_emulation_options {
 	struct gn_environment environment;
 	/* In a distributed run, the connections to the agents or to the coordinator; otherwise NULL. */
 	struct gn_dispatcher *dispatcher;
-	struct gn_run_control *control;	  /* or NULL */
-	const _Atomic uint64_t *bypasses; /* see gn_ports_bypasses() */
+	struct gn_run_control *control;	    /* or NULL */
+	struct gn_feature *features;	    /* from gn_features_new() */
+	struct gn_control_server *server;   /* NULL in an agent and in the guest kernel */
+	const struct gn_test_command *test; /* or NULL */
 };
 
 /* The coordinator of a distributed run lacks the parts that belong to the nodes' machine, and an agent lacks
@@ -145,14 +144,9 @@ struct emulation {
 	struct gn_live_faults *faults;
 	struct gn_command_runners *runners;
 	struct gn_live_commands *commands;
-	struct gn_announced_targets *targets; /* by client; NULL if none follows a state */
-	struct gn_clients *clients;
-	struct gn_services *services; /* NULL unless this is an Ethernet topology */
 	struct gn_cgroups *cgroups;
-	struct gn_disks *disks;		  /* NULL if no node has a real disk */
-	struct gn_clock_disk *clock_disk; /* NULL if no node is prepared for clock or disk faults */
-	struct gn_live_capture *capture;  /* NULL without packet capture */
-	struct gn_usage *usage;		  /* NULL if resources are not recorded */
+	struct gn_fault_support support; /* the features fill this in */
+	const int *given_namespaces;	 /* a feature may set gn_build_options.given here */
 	struct gn_fidelity_monitor monitor;
 	struct gn_measures measures;
 	struct gn_losses losses;
@@ -201,6 +195,9 @@ int gn_emulation_netns(void *e, const char *node, struct gn_err *err);
 int gn_emulation_program(void *e, const char *node);
 void gn_emulation_count(void *e, uint32_t first, struct gn_pack *p);
 
+/* Execute a request of the control socket, while faults are served. Return: as gn_live_faults_manual(). */
+int gn_emulation_request(void *e, const char *text, struct gn_acted *ret, struct gn_err *err);
+
 struct gn_exec_server;
 struct gn_machine_clock;
 
@@ -244,8 +241,8 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err);
 /* The callback of gn_network_build() for the struct emulation @e, which starts the nodes that are wired. */
 int gn_emulation_on_building(void *e, const struct gn_network *net, uint32_t wired, struct gn_err *err);
 
-/* Start the DHCP, DNS and OSPF daemons. */
-int gn_emulation_start_services(struct emulation *e, struct gn_err *err);
+/* Begin to watch e->net, whose links now work, and hand it to the features. */
+int gn_emulation_on_links(struct emulation *e, struct gn_err *err);
 
 /* Return an error if the startup was interrupted or a program can never start. */
 int gn_emulation_check_startup(const struct emulation *e, struct gn_err *err);
@@ -285,14 +282,14 @@ int gn_emulation_collect(struct emulation *e, struct gn_err *err);
 /* Accept no more faults, and set e->ended. */
 void gn_emulation_end_schedule(struct emulation *e, int r);
 
-/* Silence the gossip processes, take the measures and end the clients. */
+/* Silence the gossip processes, take the measures and let the features finish. */
 void gn_emulation_stop_sending(struct emulation *e, int r);
 
 /* Wait until no datagram has arrived for @silence, and set e->settled. */
 #define GN_SILENCE_MARGIN (30 * GN_MSEC) /* beyond the delay of the links, for scheduling the processes */
 void gn_emulation_await_silence(struct emulation *e, gn_dur silence);
 
-/* Read the link counters, evaluate the checks, and end the capture and the commands. */
+/* Read the link counters, evaluate the checks, and end the commands. */
 int gn_emulation_inspect(struct emulation *e, int r, struct gn_err *err);
 
 /* Stop the node processes, and report how they ended. Return: a node that had to be killed, or GN_NONE. */
@@ -321,14 +318,5 @@ bool gn_emulation_is_over(struct emulation *e);
 
 /* Return the largest sum of delay and jitter of any link direction. */
 gn_dur gn_emulation_longest_link(const struct emulation *e);
-
-/* ---- targets.c ---- */
-
-/* Tell the clients that follow a state what has changed. An agent does so when it gets GN_MESSAGE_TARGETS. */
-void gn_emulation_announce_targets(struct emulation *e);
-gn_message_handler gn_emulation_on_targets;
-
-/* Record a gap for each client whose state none of its targets ever had. */
-void gn_emulation_record_unseen_targets(struct emulation *e);
 
 #endif

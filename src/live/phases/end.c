@@ -6,14 +6,12 @@
 #include <string.h>
 
 #include "live/checks/checks.h"
-#include "live/disks/disks.h"
 #include "live/phases/emulation.h"
 #include "live/faults/programs.h"
 #include "live/net/sysctls.h"
 #include "live/node/program/process.h"
 #include "live/node/shm.h"
 #include "live/collector/states.h"
-#include "store/gaps.h"
 #include "store/membership/final_state.h"
 #include "util/printable.h"
 
@@ -231,22 +229,6 @@ static void end_monitoring(struct emulation *e)
 	gn_fidelity_end(&e->monitor, e->o->role->get_host_load ? &machine : NULL, &e->measures);
 }
 
-/* Wait for the clients' requests in flight and for their read-back, while the programs still run. */
-static void end_clients(struct emulation *e, bool waits)
-{
-	while (waits && !e->interrupted && !gn_clients_are_done(e->clients)) {
-		gn_event_loop_run_once(&e->loop, gn_now() + GN_WAIT_INTERVAL);
-		gn_clients_collect(e->clients, gn_now() + GN_TICK);
-		if (e->o->role->drain)
-			waits = e->o->role->drain(e);
-		if (e->interrupted)
-			e->outcome.ending = GN_ENDED_INTERRUPT;
-	}
-	gn_clients_end(e->clients, &e->measures);
-	if (gn_clients_failure(e->clients))
-		gn_emulation_record_failure(e, GN_FAILURE_SUPPORT, gn_clients_failure(e->clients));
-}
-
 static int evaluate_checks(struct emulation *e, struct gn_err *err)
 {
 	gn_time since;
@@ -278,11 +260,9 @@ void gn_emulation_end_schedule(struct emulation *e, int r)
 
 void gn_emulation_stop_sending(struct emulation *e, int r)
 {
-	gn_usage_end(e->usage, e->ended);
-	if (r == 0 && !e->interrupted)
-		gn_clients_finish(e->clients, e->ended);
+	GN_FEATURES_DO(e->o->features, end, r < 0);
 	end_monitoring(e);
-	end_clients(e, r == 0);
+	GN_FEATURES_DO(e->o->features, await_end, r < 0);
 }
 
 void gn_emulation_await_silence(struct emulation *e, gn_dur silence)
@@ -297,10 +277,8 @@ int gn_emulation_inspect(struct emulation *e, int r, struct gn_err *err)
 		r = gn_losses_read(&e->losses, e->t, e->net, err);
 	if (r == 0 && e->t->n_checks)
 		r = evaluate_checks(e, err);
-	gn_live_capture_stop(e->capture, e->settled && !e->losses.all.queued);
-	gn_usage_await_last_sample(e->usage);
+	GN_FEATURES_DO(e->o->features, stop);
 	e->grace_period = ENDED_BY;
-	gn_disks_end_faults(e->disks);
 	const int ended = gn_live_commands_end(e->commands, e->ended, &e->cancel, r == 0 ? err : NULL);
 
 	return r < 0 ? r : ended;
@@ -308,24 +286,19 @@ int gn_emulation_inspect(struct emulation *e, int r, struct gn_err *err)
 
 uint32_t gn_emulation_stop_nodes(struct emulation *e)
 {
-	gn_usage_await_last_sample(e->usage);
+	GN_FEATURES_DO(e->o->features, stop);
 	e->grace_period = ENDED_BY;
-	gn_disks_end_faults(e->disks);
 	const uint32_t frozen = gn_nodes_stop(&e->nodes, &e->cancel);
 	struct gn_err why;
 
-	if (gn_live_faults_end_disks(e->faults, &why) < 0)
+	if (gn_live_faults_end_nodes(e->faults, &why) < 0)
 		gn_emulation_record_failure(e, GN_FAILURE_ERROR, why.text);
 	if (gn_shm_save(e->t, e->o->dir, &why) < 0)
 		gn_emulation_record_failure(e, GN_FAILURE_ERROR, why.text);
 	report_frozen(e, frozen);
-	if (gn_disks_poll(e->disks, NULL) < 0)
-		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_FAILED_DISK, GN_GAP_UNTIMED, GN_NONE,
-							.subject = "a real disk" });
-	else
+	if (!GN_FEATURES_TRY(e->o->features, check_health, NULL))
 		report_programs(e);
-	if (gn_disks_save(e->disks, &why) < 0)
-		gn_emulation_fail(e, GN_FAILURE_DISK, why.text);
+	GN_FEATURES_DO(e->o->features, save);
 	report_survivors(e);
 	report_environment(e);
 	e->grace_period = WRITTEN_BY;
@@ -345,7 +318,5 @@ int gn_emulation_finish(struct emulation *e, int r, struct gn_err *err)
 	const int closed = gn_emulation_close_result(e, r == 0 ? err : NULL);
 
 	gn_live_states_warn(e->collector.states, gn_emulation_warn, e);
-	if (gn_usage_failure(e->usage))
-		gn_emulation_warn(e, gn_usage_failure(e->usage));
 	return r < 0 ? r : closed;
 }

@@ -1,60 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Creates run.db at the start of a live run, and completes it at the end. This includes the images and the
- * command lines of the run's containers.
- */
+/* Creates run.db at the start of a live run, and completes it at the end. */
 #include <math.h>
 #include <string.h>
 #include <sys/utsname.h>
 
 #include "live/phases/emulation.h"
-#include "live/node/container/container.h"
 #include "live/node/mounts.h"
 #include "store/gaps.h"
 #include "store/membership/final_state.h"
 #include "store/store.h"
 #include "util/version.h"
-
-/* ---- containers ---- */
-
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=/.,:@%"
-
-/* Write @word as a shell would need it. */
-static void write_quoted(const char *word, FILE *f)
-{
-	const char *quote = *word && !word[strspn(word, PLAIN)] ? "" : "'";
-
-	fprintf(f, "%s%s", ftell(f) ? " " : "", quote);
-	for (; *word; word++)
-		fprintf(f, "%s%c", *word == '\'' ? "'\\'" : "", *word);
-	fputs(quote, f);
-}
-
-static void record_node(const struct gn_topology *t, uint32_t node, struct gn_store *store)
-{
-	const struct gn_image *image = gn_container_image(t->nodes[node].program);
-	struct gn_string text;
-
-	gn_container_write_command(t, node, write_quoted, gn_string_begin(&text));
-	GN_CLEANUP(gn_free_p) char *command = gn_string_finish(&text);
-	gn_store_row(store, GN_TABLE_CONTAINER,
-		     GN_ROW(gn_id(node), gn_text(gn_container_of(t, node)->image.text), gn_text(image->id),
-			    gn_text(image->digest), gn_text(image->origin), gn_text(command)));
-
-	for (uint32_t i = 0; i < image->n_layers; i++)
-		gn_store_row(store, GN_TABLE_LAYER,
-			     GN_ROW(gn_text(image->id), gn_id(i), gn_text(image->layers[i].diff_id)));
-}
-
-/* Fill the tables `container` and `layer`. The images of @t must be loaded. */
-static void containers_record(const struct gn_topology *t, struct gn_store *store)
-{
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		if (gn_container_of(t, v))
-			record_node(t, v, store);
-}
-
-/* ---- the beginning and the end ---- */
 
 const char *const gn_failure_names[GN_FAILURES] = { "",	     "schedule", "support", "error",
 						    "crash", "disk",	 "machine" };
@@ -119,7 +74,7 @@ int gn_emulation_open_result(struct emulation *e, struct gn_err *err)
 		return gn_fail(err, -EINTR, "interrupted during startup; no result was written");
 	if (r < 0)
 		return r;
-	containers_record(e->t, e->store);
+	GN_FEATURES_DO(e->o->features, describe);
 	write_first_meta(e);
 	write_build_times(e);
 	return gn_store_commit(e->store, err);
@@ -137,16 +92,6 @@ static void write_losses(struct emulation *e)
 	gn_losses_compare(&e->losses, e->collector.delays.changed, &e->measures);
 	gn_losses_explain(&e->losses, sent, missing, &e->measures);
 	gn_losses_write(&e->losses, e->store);
-}
-
-static int end_capture(struct emulation *e, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *incomplete = NULL;
-	int r = gn_live_capture_end(e->capture, &e->cancel, e->store, &incomplete, err);
-
-	if (incomplete)
-		gn_emulation_error(e, incomplete);
-	return r;
 }
 
 static bool member_runs(const void *context, uint32_t member)
@@ -193,28 +138,14 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
-/* A crash is the program's own doing, and lost records and unsent requests only hide what happened. */
-static bool has_disturbed_programs(const struct gn_judgement *verdict)
-{
-	for (enum gn_measure_id i = 0; i < GN_N_MEASURES; i++)
-		if (verdict->of[i].grade == GN_INVALID && i != GN_MEASURE_NODES_LOST &&
-		    i != GN_MEASURE_RECORDS_LOST && i != GN_MEASURE_CLIENT_UNSENT)
-			return true;
-	return false;
-}
-
 static void write_gaps(struct emulation *e)
 {
-	if (has_disturbed_programs(&e->outcome.verdict))
+	if (gn_verdict_has_disturbed_programs(&e->outcome.verdict))
 		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_INVALID_RUN, GN_GAP_UNTIMED, GN_NONE,
 							.subject = "the run" });
 	if (e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0)
 		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_LOST_RECORDS, GN_GAP_UNTIMED, GN_NONE,
 							.subject = "the run" });
-	if (e->measures.of[GN_MEASURE_CLIENT_UNSENT].value > 0)
-		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_UNSENT_REQUESTS, GN_GAP_UNTIMED, GN_NONE,
-							.subject = "a client" });
-	gn_emulation_record_unseen_targets(e);
 }
 
 static void write_failures(struct emulation *e)
@@ -246,8 +177,6 @@ int gn_emulation_close_result(struct emulation *e, struct gn_err *err)
 		r = gn_store_drain(e->store, err);
 
 	if (r == 0)
-		r = end_capture(e, err);
-	if (r == 0)
 		r = gn_live_faults_end(e->faults, err);
 	if (e->outcome.failure && e->outcome.ending != GN_ENDED_INTERRUPT) /* as by an unfinished roll */
 		e->outcome.ending = GN_ENDED_FAILURE;
@@ -260,9 +189,11 @@ int gn_emulation_close_result(struct emulation *e, struct gn_err *err)
 	if (r == 0) {
 		gn_dependencies_write(e->dependencies, e->store, e->start);
 		write_losses(e);
-		gn_usage_write(e->usage, e->store);
 		gn_fidelity_write(&e->measures, e->store, &e->outcome.verdict);
 		write_gaps(e);
+		r = GN_FEATURES_TRY(e->o->features, write, err);
+	}
+	if (r == 0) {
 		write_failures(e);
 		gn_store_meta_int(e->store, "ended_ns", (int64_t)(e->ended - e->start));
 		gn_store_meta(e->store, "ended_by", names[e->outcome.ending]);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The setup of a live run on this machine: builds the network, and starts the nodes. */
 #include "live/phases/emulation.h"
-#include "live/faults/clock_disk.h"
-#include "live/node/container/container.h"
 #include "live/node/program/process.h"
 #include "live/node/triggers.h"
 
@@ -24,17 +22,9 @@ int gn_emulation_on_building(void *context, const struct gn_network *net, uint32
 							     : gn_nodes_start(&e->nodes, net, wired, err);
 }
 
-int gn_emulation_start_services(struct emulation *e, struct gn_err *err)
+int gn_emulation_on_links(struct emulation *e, struct gn_err *err)
 {
-	const struct gn_services_options o = { .topology = e->t,
-					       .network = e->net,
-					       .loop = &e->loop,
-					       .cancel = &e->cancel,
-					       .warn = gn_emulation_warn,
-					       .context = e };
-
-	gn_emulation_show(e, "wiring", e->t->n_nodes, e->t->n_nodes);
-	return gn_services_start(&o, &e->services, err);
+	return gn_network_watch(e->net, &e->loop, err) ?: GN_FEATURES_TRY(e->o->features, on_links, err);
 }
 
 /* A failed dependency ends the startup. Later, the run continues without the program, and ends as failed. */
@@ -91,11 +81,12 @@ static int build(struct emulation *e, struct gn_err *err)
 	if (r == 0)
 		r = gn_route_watch_new(e->net, &e->loop, &e->routes, err);
 	if (r == 0)
-		r = gn_usage_new(&e->nodes, e->net, &e->o->environment, &e->cancel, &e->usage, err);
+		r = GN_FEATURES_TRY(e->o->features, on_wired, err);
 	if (r < 0)
 		return r;
 	e->wired = gn_now();
-	e->o->role->serve_network(e);
+	if (e->o->role->serve_network)
+		e->o->role->serve_network(e);
 	return 0;
 }
 
@@ -111,7 +102,7 @@ int gn_emulation_poll_starting(struct emulation *e, struct gn_err *err)
 	uint32_t member;
 
 	gn_nodes_count_ready(&e->nodes);
-	gn_disks_watch(e->disks, e->net);
+	GN_FEATURES_DO(e->o->features, poll_starting);
 	gn_emulation_show(e, "starting", e->nodes.ready, e->nodes.total);
 	const int r = gn_emulation_check_startup(e, err);
 
@@ -202,13 +193,6 @@ static int start_nodes(struct emulation *e, struct gn_err *err)
 	return r;
 }
 
-static int start_clients(struct emulation *e, struct gn_err *err)
-{
-	const struct gn_clients_options o = { e->t, e->net, e->o->dir, &e->cancel, gn_emulation_error, e };
-
-	return gn_clients_new(&o, &e->clients, err);
-}
-
 int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 {
 	const struct gn_emulation_options *o = e->o;
@@ -217,11 +201,7 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 	int r = gn_cgroups_prepare_for(e->cgroups, e->t, err);
 
 	if (r == 0)
-		r = gn_disks_new(e->t, o->dir, &e->disks, err);
-	if (r == 0)
-		r = gn_clock_disk_new(e->t, o->dir, &e->nodes, e->disks, &e->clock_disk, err);
-	if (r == 0)
-		r = gn_containers_create(e->t, o->dir, &e->cancel, err);
+		r = GN_FEATURES_TRY(o->features, create, err);
 	if (r == 0)
 		r = gn_triggers_open(e->t, err);
 	if (r == 0)
@@ -229,12 +209,10 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 	if (r == 0)
 		r = start_nodes(e, err);
 	if (r == 0)
-		r = gn_clock_disk_check_programs(e->clock_disk, err);
-	if (r == 0)
 		r = gn_command_runners_new(e->t, e->net, o->dir, o->dispatcher, &e->cancel, &e->runners, err);
 	if (r == 0)
-		r = start_clients(e, err);
+		r = GN_FEATURES_TRY(o->features, on_ready, err);
 	if (r < 0)
-		gn_clock_disk_explain_failure(e->clock_disk, e->outcome.failed_node, err);
-	return gn_disks_poll(e->disks, err) ?: r;
+		GN_FEATURES_DO(o->features, explain_failure, err);
+	return GN_FEATURES_TRY(o->features, check_health, err) ?: r;
 }

@@ -13,8 +13,7 @@
 #include "live/distributed/taps.h"
 #include "live/phases/emulation.h"
 #include "live/faults/orders.h"
-#include "live/node/container/container.h"
-#include "live/features/ports/ports.h"
+#include "live/features/features.h"
 #include "live/roles/start.h"
 #include "live/shaper/tunnel/tunnels.h"
 #include "util/priority.h"
@@ -34,7 +33,6 @@ struct agent {
 	struct gn_tunnels *tunnels;
 	struct gn_reporter *reporter;
 	struct gn_exec_server *exec;
-	struct gn_ports *ports;
 	struct gn_status shown;
 	gn_time shown_at;
 	struct gn_dispatcher *coordinator;
@@ -183,7 +181,7 @@ static void reach_barrier(struct agent *a)
 static int wait_in_setup(void *context, struct gn_err *err)
 {
 	struct agent *a = context;
-	const int r = gn_tap_server_poll(&a->taps, err); /* a capture begins before any machine sends */
+	const int r = gn_tap_server_poll(&a->taps, err); /* a tap opens before any machine sends */
 
 	if (r < 0)
 		return r;
@@ -268,7 +266,6 @@ static int begin(struct agent *a, struct gn_err *err)
 	struct emulation *e = a->e;
 
 	e->store = gn_store_create_forwarding(&a->rows.sink);
-	gn_dispatcher_on(a->coordinator, GN_MESSAGE_TARGETS, gn_emulation_on_targets, e);
 	int r = await_start(a, err);
 
 	if (r == 0)
@@ -297,7 +294,7 @@ static int build_network(struct emulation *e, struct gn_err *err)
 
 	a->reporter = gn_reporter_new(&e->nodes, e->o->dir, a->coordinator);
 	int r = gn_network_build(e->t,
-				 &(struct gn_build_options){ .given = gn_containers_network_namespaces(),
+				 &(struct gn_build_options){ .given = e->given_namespaces,
 							     .tunnels = a->tunnels,
 							     .barrier = { wait_in_setup, a },
 							     .progress = gn_emulation_on_building,
@@ -310,11 +307,8 @@ static int build_network(struct emulation *e, struct gn_err *err)
 	gn_network_on_change(e->net, send_change, a->coordinator);
 	r = wait_in_setup(a, err);
 	if (r == 0)
-		r = gn_network_watch(e->net, &e->loop, err);
-	if (r < 0 || !e->t->ethernet)
-		return r;
-	r = gn_emulation_start_services(e, err);
-	return r < 0 ? r : wait_in_setup(a, err);
+		r = gn_emulation_on_links(e, err);
+	return r < 0 || !e->t->ethernet ? r : wait_in_setup(a, err);
 }
 
 /* The programs may be waiting for those of other machines, so the coordinator keeps the deadline. */
@@ -323,7 +317,7 @@ static gn_time ready_deadline(const struct emulation *e GN_UNUSED, gn_time began
 	return GN_NEVER;
 }
 
-/* ---- commands and ports ---- */
+/* ---- gossipnet exec ---- */
 
 static void on_exec_ready(struct gn_descriptor *d)
 {
@@ -346,26 +340,11 @@ static int serve_exec(struct agent *a, struct gn_err *err)
 	return gn_emulation_watch(a->e, &a->exec_ready, err);
 }
 
-static void publish_ports(struct emulation *e)
-{
-	const struct agent *a = e->o->context;
-	GN_CLEANUP(gn_free_p) char *text = gn_strdup(gn_ports_text(a->ports));
-	struct gn_err why;
-
-	if (gn_ports_start(a->ports, e->net, &why) < 0) {
-		gn_emulation_error(e, why.text);
-		return;
-	}
-	for (char *rest = text, *line; (line = strsep(&rest, "\n")) && *line;)
-		gn_dispatcher_send_text(a->coordinator, 0, GN_MESSAGE_PORT, 0, line);
-}
-
 static void stop_serving(struct emulation *e)
 {
 	struct agent *a = e->o->context;
 
 	gn_reporter_free(a->reporter);
-	gn_ports_stop(a->ports);
 	gn_dispatcher_on(a->coordinator, GN_MESSAGE_OTHER, NULL, NULL);
 	gn_descriptor_watch(&e->loop, &a->exec_ready, 0);
 	gn_exec_server_free(a->exec);
@@ -440,9 +419,7 @@ static void end(struct agent *a)
 	const uint32_t frozen_node = gn_emulation_stop_nodes(e);
 
 	report(a, send_tunnel_counters(a, &why), &why);
-	gn_usage_write(e->usage, e->store);
-	if (gn_usage_failure(e->usage))
-		gn_emulation_warn(e, gn_usage_failure(e->usage));
+	report(a, GN_FEATURES_TRY(e->o->features, write, &why), &why);
 	send_summary(a, frozen_node);
 }
 
@@ -533,7 +510,6 @@ static const struct gn_role agent_role = {
 	.run = run,
 	.show = show,
 	.log = send_log,
-	.serve_network = publish_ports,
 	.stop_serving = stop_serving,
 	.begin_dependencies = gn_dependencies_obey,
 	.distribute_faults = gn_order_runner_new,
@@ -546,18 +522,16 @@ static const struct gn_role agent_role = {
 
 /* ---- the entry point ---- */
 
-static int prepare(struct agent *a, const struct gn_agent_options *o, struct gn_environment *ret,
-		   struct gn_err *err)
+static int prepare(const struct gn_agent_options *o, struct gn_emulation_options *eo, struct gn_err *err)
 {
+	struct gn_feature_opening opening = { &eo->environment, .listening = GN_LISTEN_AS_PLANNED };
 	int r = o->trust ? 0 : gn_live_check_trust(o->topology, err);
 
 	if (r == 0)
-		r = gn_live_prepare(o->topology, "host", "user", ret, err);
+		r = gn_live_prepare(o->topology, "host", "user", &eo->environment, err);
 	if (r == 0)
-		r = gn_containers_load(o->topology, err);
-	if (r == 0 && o->topology->published)
-		r = gn_ports_open(o->topology, false, &a->ports, err);
-	return r == 0 && ret->is_rootless ? gn_user_namespace_enter_with(gn_containers_ids(), err) : r;
+		r = GN_FEATURES_TRY(eo->features, open, &opening, err);
+	return r == 0 && eo->environment.is_rootless ? gn_user_namespace_enter_with(opening.ids, err) : r;
 }
 
 static bool has_output(void *dispatcher, uint32_t i)
@@ -568,19 +542,23 @@ static bool has_output(void *dispatcher, uint32_t i)
 int gn_live_run_as_agent(const struct gn_agent_options *o, struct gn_err *err)
 {
 	struct agent a = { .pid = getpid(), .coordinator = o->coordinator, .tunnels = o->tunnels };
-	struct gn_emulation_options eo = { &agent_role, &a, o->topology, o->dir,
-					   .dispatcher = o->coordinator };
+	struct gn_emulation_options eo = { &agent_role,
+					   &a,
+					   o->topology,
+					   o->dir,
+					   .dispatcher = o->coordinator,
+					   .features = gn_features_new(o->topology) };
 	struct gn_outcome outcome = { .failed_node = GN_NONE };
 	struct gn_err why;
 
 	gn_log_divert(divert_log, &a);
-	int r = prepare(&a, o, &eo.environment, err);
+	int r = prepare(o, &eo, err);
 
 	if (r == 0)
 		r = gn_emulate(&eo, &outcome, err);
 	if (!a.is_stopping)
 		report(&a, r, err);
-	gn_ports_free(a.ports);
+	gn_features_free_p(&eo.features);
 	if (gn_node_files_send_all(o->coordinator, o->dir, &why) < 0)
 		send_log(&a, GN_LOG_WARNING, why.text);
 	gn_log_divert(NULL, NULL);

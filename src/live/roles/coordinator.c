@@ -9,7 +9,6 @@
 #include "live/distributed/remote_shaper.h"
 #include "live/distributed/rows.h"
 #include "live/faults/orders.h"
-#include "live/features/ports/ports.h"
 #include "live/roles/roles.h"
 #include "util/log.h"
 #include "util/priority.h"
@@ -30,8 +29,7 @@ struct coordinator {
 	struct agent *of; /* by machine */
 	uint32_t n;
 	uint32_t barriers; /* how many have been released */
-	unsigned ports_logged;
-	gn_time abort_by; /* 0 unless the agents were told to abort */
+	gn_time abort_by;  /* 0 unless the agents were told to abort */
 	struct gn_agent_clocks clocks;
 	struct gn_mirror mirror;
 	struct gn_row_receiver rows;
@@ -70,12 +68,6 @@ static int on_text(struct coordinator *c, uint32_t from, const struct gn_channel
 		return -EBADMSG;
 	if (m->type == GN_MESSAGE_FAILURE)
 		return gn_fail(err, -EIO, "%s", text.text);
-	if (m->type == GN_MESSAGE_PORT) {
-		gn_fail(&line, 0, "%s on machine %s", text.text, name_of(c, from));
-		gn_control_add_port(run->control, line.text);
-		gn_ports_log(c->ports_logged++, line.text);
-		return 0;
-	}
 	gn_fail(&line, 0, "machine %s: %s", name_of(c, from), text.text);
 	if (level == GN_LOG_ERROR || (level == GN_LOG_WARNING && !is_repeated(c, text.text)))
 		gn_run_log(run, level, line.text);
@@ -189,7 +181,6 @@ static int on_message(void *context, uint32_t from, const struct gn_channel_mess
 		return 0;
 	case GN_MESSAGE_LOG:
 	case GN_MESSAGE_FAILURE:
-	case GN_MESSAGE_PORT:
 		return on_text(c, from, m, err);
 	default:
 		return 0;
@@ -370,8 +361,8 @@ static int set_up(struct coordinator *c, struct gn_err *err)
 		r = gn_command_runners_new(e->t, e->net, e->o->dir, NULL, &e->cancel, &e->runners, err);
 	if (r == 0)
 		r = gn_command_runners_use_agents(e->runners, c->agents, err);
-	if (r == 0 && e->t->capture)
-		r = gn_live_capture_new(e->net, e->t, e->o->dir, &e->capture, err);
+	if (r == 0)
+		r = GN_FEATURES_TRY(e->o->features, on_links, err);
 	if (r == 0) {
 		e->o->role->serve_network(e);
 		r = await_ready(c, err);
@@ -400,7 +391,7 @@ static int begin(struct coordinator *c, struct gn_err *err)
 	for (uint32_t i = 0; i < c->n; i++)
 		gn_dispatcher_send(c->agents, i, GN_MESSAGE_START, &c->clocks.of[i].start, sizeof(gn_time));
 	gn_nodes_go(&e->nodes, e->start);
-	gn_live_capture_begin(e->capture, e->start);
+	GN_FEATURES_DO(e->o->features, set_start);
 	gn_measures_init(&e->measures, e->t->gossip.period);
 	gn_agent_clocks_poll(&c->clocks, true, e->store);
 	return gn_emulation_begin(e, err);
@@ -452,7 +443,7 @@ static int end(struct coordinator *c, int r, struct gn_err *err)
 	gn_emulation_end_schedule(e, r);
 	gn_nodes_stop_sending(&e->nodes);
 	send_stop(c, r < 0 || e->interrupted);
-	r = await(c, have_all_arrived, r, err); /* the clients have finished */
+	r = await(c, have_all_arrived, r, err); /* the nodes have stopped sending */
 	release(c);
 	r = await(c, have_all_arrived, r, err); /* the links are empty */
 	e->settled = !c->abort_by;

@@ -2,7 +2,7 @@
 /* The role of a run inside a User-Mode Linux guest kernel. gossipnet is the init process of
  * the guest, and executes one run. */
 
-#include "live/features/capture/manual_capture.h"
+#include "live/features/features.h"
 #include "live/environment/capacity.h"
 #include "live/control/exec_server.h"
 #include "live/node/program/process.h"
@@ -97,7 +97,7 @@ static void handle_act(struct guest *g, const struct gn_channel_message *m)
 	struct gn_acted acted;
 	uint32_t session = gn_unpack_u32(&u);
 	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
-	int r = text && g->faults ? gn_live_faults_manual(g->faults, text, &acted, &err) : -EAGAIN;
+	int r = text && g->faults ? gn_emulation_request(g->e, text, &acted, &err) : -EAGAIN;
 
 	gn_channel_send_acted(g->channel, session, r, &acted, err.text);
 }
@@ -243,8 +243,10 @@ static int run_job(struct guest *g, struct gn_outcome *ret, struct gn_err *err)
 		return r;
 	gn_capacity_reserve_neighbors(g->topology, &g->job.environment);
 	const struct gn_role role = guest_role();
-	const struct gn_emulation_options o = { &role, g, g->topology, g->job.dir,
-						.environment = g->job.environment };
+	GN_CLEANUP(gn_features_free_p) struct gn_feature *features = gn_features_new(g->topology);
+	const struct gn_emulation_options o = {
+		&role, g, g->topology, g->job.dir, .environment = g->job.environment, .features = features
+	};
 
 	r = gn_needs_node_dirs(g->topology) ? emulate_with_disk(&o, ret, err) : gn_emulate(&o, ret, err);
 	return r < 0 ? r : gn_emulation_exit_status(&o, ret);

@@ -8,16 +8,13 @@
 #include <sys/stat.h>
 
 #include "live/environment/capacity.h"
-#include "live/features/capture/capture.h"
-#include "live/net/services/services.h"
+#include "live/shaper/tap.h"
 #include "live/fidelity/cpu_load.h"
 #include "live/collector/beliefs.h"
 #include "live/node/mounts.h"
 #include "live/node/program/process.h"
 #include "store/store.h"
 #include "topo/check.h"
-#include "topo/client.h"
-#include "topo/clock_disk.h"
 #include "topo/ethernet.h"
 #include "topo/load/load.h"
 #include "util/loop.h"
@@ -199,8 +196,8 @@ static int wait_and_handle(struct guest_run *g, gn_time booted_by, struct gn_err
 
 /*
  * Estimate the guest memory that depends on the topology: the protocol state of the nodes, all of which is
- * touched before the start; the log of membership beliefs; the capture buffers; neighbor tables,
- * daemons and streams. TCP may use only half of the memory without being slowed down.
+ * touched before the start; the log of membership beliefs; the tap of the checks; neighbor tables
+ * and streams. TCP may use only half of the memory without being slowed down.
  */
 static uint64_t own_memory(const struct gn_topology *t)
 {
@@ -210,25 +207,21 @@ static uint64_t own_memory(const struct gn_topology *t)
 	struct gn_sizes sizes = { 0 };
 
 	t->gossip.protocol->sizes(&cluster, &sizes);
-	return (t->capture ? GN_CAPTURE_MEMORY : 0) + (gn_any_check_pings(t) ? GN_CAPTURE_MEMORY : 0) +
-	       (t->ethernet ? t->ethernet->neighbors * NEIGHBOR_BYTES : 0) + gn_services_memory(t) +
+	return (gn_any_check_pings(t) ? GN_TAP_MEMORY : 0) +
+	       (t->ethernet ? t->ethernet->neighbors * NEIGHBOR_BYTES : 0) +
 	       2 * gn_capacity_stream_memory(t) +
 	       members * ((uint64_t)sizes.head + sizes.body + sizes.shared + cluster.max_events) +
 	       (gn_tracks_membership(t->gossip.protocol, &cluster) ? members * members * GN_BELIEF_LOG_MEMORY
 								   : 0);
 }
 
-/* Count scheduled commands as a few programs, so that they and their TCP buffers have memory too. The
- * same goes for a real disk, whose dirty pages the kernel writes early if memory is scarce. */
+/* Count scheduled commands as a few programs, so that they and their TCP buffers have memory too. */
 static uint32_t programs_of(const struct gn_topology *t)
 {
-	enum { FOR_COMMANDS = 8, FOR_DISK = 16 };
-	uint32_t disks = 0;
+	enum { FOR_COMMANDS = 8 };
 
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		disks += gn_has_real_disk(t, v);
-	return disks * FOR_DISK + t->gossip.n_runners - (t->gossip.by_programs ? 0 : t->gossip.n_members) +
-	       (t->n_commands ? FOR_COMMANDS : 0) + gn_client_instances(t);
+	return t->gossip.n_runners - (t->gossip.by_programs ? 0 : t->gossip.n_members) +
+	       (t->n_commands ? FOR_COMMANDS : 0);
 }
 
 /* The guest creates all host files as one user. Under root, choose the user of the programs with `writable:`.
@@ -288,15 +281,17 @@ static void end_out_of_memory(void *context)
 
 static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 {
-	const struct gn_vm_options vo = { .argument = "guest",
-					  .nodes = g->run->topology->n_nodes,
-					  .programs = programs_of(g->run->topology),
-					  .own_memory = own_memory(g->run->topology),
-					  .disk_dir = gn_needs_node_dirs(g->run->topology) ? g->run->dir.path
-											   : NULL,
-					  .uid = g->writer.uid,
-					  .gid = g->writer.gid };
+	struct gn_vm_options vo = { .argument = "guest",
+				    .nodes = g->run->topology->n_nodes,
+				    .programs = programs_of(g->run->topology),
+				    .own_memory = own_memory(g->run->topology),
+				    .disk_dir =
+					    gn_needs_node_dirs(g->run->topology) ? g->run->dir.path : NULL,
+				    .uid = g->writer.uid,
+				    .gid = g->writer.gid };
 	struct gn_status booting = { .phase = "booting" };
+
+	GN_FEATURES_DO(g->run->features, size_guest, &vo);
 	int r = gn_vm_start(&vo, &g->vm, err);
 
 	if (r < 0)

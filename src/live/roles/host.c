@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* What the roles on the host share: the progress line, the log, the control socket and the published ports.
- */
+/* What the roles on the host share: the progress line, the log, the control socket and the test command. */
 #include <string.h>
 
-#include "live/features/ports/ports.h"
 #include "live/roles/roles.h"
 
 static bool follow_test(struct gn_run *r, const struct gn_status *s)
@@ -120,8 +118,7 @@ void gn_host_serve_nodes(struct emulation *e, void (*count)(void *e, uint32_t fi
 	struct gn_err err;
 
 	gn_control_set_network(r->control, &network);
-	if (gn_ports_start(r->ports, e->net, &err) < 0 ||
-	    (r->test && r->test->node && prepare_test_node(r, e, &err) < 0))
+	if (r->test && r->test->node && prepare_test_node(r, e, &err) < 0)
 		gn_run_log(r, GN_LOG_ERROR, err.text);
 }
 
@@ -130,17 +127,11 @@ void gn_host_stop_serving(struct emulation *e)
 	const struct gn_run *r = e->o->context;
 
 	gn_control_set_network(r->control, NULL);
-	gn_ports_stop(r->ports);
-}
-
-static int act(void *faults, const char *text, struct gn_acted *ret, struct gn_err *err)
-{
-	return gn_live_faults_manual(faults, text, ret, err);
 }
 
 void gn_host_serve_faults(struct emulation *e, struct gn_live_faults *faults)
 {
 	const struct gn_run *r = e->o->context;
 
-	gn_control_set_act(r->control, faults ? act : NULL, faults);
+	gn_control_set_act(r->control, faults ? gn_emulation_request : NULL, e);
 }

@@ -1,26 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* The role of a run on one machine. */
-#include "live/node/container/container.h"
 #include "live/roles/roles.h"
 #include "util/priority.h"
 
-/* Start the capture before the services, so that it includes DHCP and routing traffic. */
 static int build_network(struct emulation *e, struct gn_err *err)
 {
 	int r = gn_network_build(e->t,
-				 &(struct gn_build_options){ .given = gn_containers_network_namespaces(),
+				 &(struct gn_build_options){ .given = e->given_namespaces,
 							     .shaper = e->o->environment.shaper,
 							     .progress = gn_emulation_on_building,
 							     .context = e },
 				 &e->net, err);
 
-	if (r == 0)
-		r = gn_network_watch(e->net, &e->loop, err);
-	if (r < 0 || !e->t->ethernet)
-		return r;
-	if (e->t->capture && gn_services_daemons(e->t))
-		r = gn_live_capture_new(e->net, e->t, e->o->dir, &e->capture, err);
-	return r < 0 ? r : gn_emulation_start_services(e, err);
+	return r < 0 ? r : gn_emulation_on_links(e, err);
 }
 
 int gn_local_set_up(struct emulation *e, struct gn_err *err)
@@ -30,9 +22,7 @@ int gn_local_set_up(struct emulation *e, struct gn_err *err)
 	if (r < 0)
 		return r;
 	gn_dependencies_begin(e->dependencies);
-	if (e->t->capture && !e->capture)
-		r = gn_live_capture_new(e->net, e->t, e->o->dir, &e->capture, err);
-	return r < 0 ? r : gn_emulation_open_result(e, err);
+	return gn_emulation_open_result(e, err);
 }
 
 static int tick(void *e, struct gn_err *err)

@@ -8,7 +8,7 @@
 
 #include "live/control/control.h"
 #include "live/phases/emulation.h"
-#include "live/roles/test_command.h"
+#include "live/control/test_command.h"
 #include "store/directory.h"
 
 /* ---- host.c: the process of `gossipnet run`, which has the terminal, the result directory and the control
@@ -20,7 +20,8 @@ struct gn_run {
 	struct gn_result_dir dir;
 	struct gn_control_server *control;
 	struct gn_descriptor control_ready;
-	struct gn_ports *ports;	      /* or NULL */
+	struct gn_feature *features;
+	struct gn_feature_opening opening;
 	struct gn_dispatcher *agents; /* borrowed; NULL unless this is the coordinator of a distributed run */
 	struct gn_test_command *test; /* or NULL */
 	struct gn_progress progress;
@@ -84,7 +85,8 @@ int gn_run_in_guest(struct gn_run *r, struct gn_err *err);
 int gn_local_set_up(struct emulation *e, struct gn_err *err);
 int gn_local_execute(struct emulation *e, struct gn_err *err);
 
-/* Record a gap for each container that ran without one of its limits, and exceeded it. Return: 0 or -Exxx. */
+/* Record a gap for each node that ran without one of its optional limits, and exceeded it. Return: 0 or
+ * -Exxx. */
 int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err);
 
 #endif

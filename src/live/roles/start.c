@@ -6,20 +6,15 @@
 #include <string.h>
 
 #include "live/environment/capacity.h"
-#include "live/features/clients/clients.h"
 #include "live/control/running.h"
-#include "live/faults/clock_disk.h"
 #include "live/net/firewall.h"
 #include "live/net/network.h"
 #include "live/net/rstp.h"
-#include "live/node/container/container.h"
-#include "live/features/ports/ports.h"
+#include "live/features/features.h"
 #include "live/process/cgroups.h"
-#include "live/net/services/services.h"
 #include "live/roles/roles.h"
 #include "report/commands.h"
 #include "store/node_data.h"
-#include "topo/container.h"
 #include "topo/load/load.h"
 #include "topo/regions.h"
 #include "topo/load/warnings.h"
@@ -28,28 +23,21 @@
 
 /* ---- preparation ---- */
 
-static int check_packages(const struct gn_topology *t, struct gn_err *err)
-{
-	struct gn_err warning;
-	const int r = gn_services_installed(t, err);
-
-	if (gn_rstp_installed(t, &warning) < 0)
-		gn_log(GN_LOG_WARNING, "%s", warning.text);
-	return r < 0 ? r : gn_firewall_installed(t, err);
-}
-
 int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char *shaper,
 		    struct gn_environment *ret, struct gn_err *err)
 {
-	int r = check_packages(t, err) ?: gn_disks_check(t, err);
+	GN_CLEANUP(gn_features_free_p) struct gn_feature *features = gn_features_new(t);
+	struct gn_err warning;
 
+	if (gn_rstp_installed(t, &warning) < 0)
+		gn_log(GN_LOG_WARNING, "%s", warning.text);
 	gn_cgroups_remove_abandoned();
-	if (r == 0)
-		r = gn_clients_check(t, err);
+	int r = GN_FEATURES_TRY(features, check_packages, err) ?: gn_firewall_installed(t, err);
+
 	if (r == 0)
 		r = gn_environment_choose(t, kernel, shaper, ret, err);
 	if (r == 0)
-		r = gn_clock_disk_check(t, ret, err);
+		r = GN_FEATURES_TRY(features, check_kernel, ret, err);
 	if (r < 0 || ret->is_guest) /* the guest sets its own limits */
 		return r;
 	r = gn_cgroups_check(t, true, err);
@@ -77,9 +65,11 @@ static int run_on_host(struct gn_run *run, struct gn_err *err)
 						.environment = run->environment,
 						.dispatcher = run->agents,
 						.control = run->parent_control,
-						.bypasses = gn_ports_bypasses(run->ports) };
+						.features = run->features,
+						.server = run->control,
+						.test = run->test };
 	struct gn_outcome outcome = { .failed_node = GN_NONE };
-	int r = run->environment.is_rootless ? gn_user_namespace_enter_with(gn_containers_ids(), err) : 0;
+	int r = run->environment.is_rootless ? gn_user_namespace_enter_with(run->opening.ids, err) : 0;
 
 	if (r == 0)
 		r = gn_emulate(&o, &outcome, err);
@@ -156,10 +146,6 @@ static void export_to_test(const struct gn_run *r)
 {
 	gn_test_command_export(r->test, GN_RUN_VARIABLE, r->dir.path);
 	gn_test_command_export(r->test, GN_CONTROL_VARIABLE, gn_control_name(r->control));
-	gn_test_command_export_ports(r->test, r->topology, gn_ports_bound(r->ports));
-	if (r->agents && r->topology->published)
-		gn_log(GN_LOG_WARNING,
-		       "the command gets no variables for the ports, which are published on the agents' machines; run the client with gossipnet exec");
 }
 
 /* Wait for the test command, and record its outcome. Its own load may make the verdict invalid, which matters
@@ -175,25 +161,11 @@ static int end_test(struct gn_run *r, int status, struct gn_err *err)
 	return status == 3 && !r->topology->n_checks ? 0 : status;
 }
 
-static int open_ports(struct gn_run *r, const struct gn_live_options *o, struct gn_err *err)
-{
-	const bool wanted = o->publishes_ports;
-
-	if (!r->topology->published || r->agents) /* each agent publishes the ports of its nodes */
-		return 0;
-	if (wanted && !r->environment.is_guest)
-		return gn_ports_open(r->topology, o->free_ports, &r->ports, err);
-	gn_log(GN_LOG_WARNING, "the key \"ports\" has no effect %s",
-	       wanted ? "in the guest kernel; use --kernel host, or run the client with gossipnet exec"
-		      : "here, because only gossipnet run publishes ports");
-	return 0;
-}
-
 static void reclaim_files(const struct gn_run *r)
 {
 	struct gn_err err;
 
-	if (gn_first_container(r->topology) && gn_result_dir_reclaim(r->dir.path, &err) < 0)
+	if (r->opening.has_foreign_files && gn_result_dir_reclaim(r->dir.path, &err) < 0)
 		gn_log(GN_LOG_WARNING, "%s", err.text);
 }
 
@@ -204,7 +176,6 @@ static int run_in_directory(struct gn_run *r, struct gn_err *err)
 					       .dir = r->dir.path,
 					       .nodes = r->topology->n_nodes,
 					       .agents = r->agents,
-					       .ports = gn_ports_text(r->ports),
 					       .test_guard = r->test ? r->test->guard : 0,
 					       .environment = r->environment };
 	struct gn_err quiet;
@@ -300,28 +271,13 @@ static void settle_node_data(const struct gn_run *r, const char *keep, int statu
 		       keep ? "" : "; --keep-data failed keeps it only if the run fails");
 }
 
-/* The topology file may come from an untrusted source. */
-int gn_live_check_trust(const struct gn_topology *t, struct gn_err *err)
-{
-	for (uint32_t v = 0; v < gn_program_slots(t); v++) {
-		const struct gn_program *program = gn_program_in_slot(t, v);
-
-		if (program && program->container && program->container->distrust)
-			return gn_fail(err, -EINVAL, "%s; add --trust if you trust this file",
-				       program->container->distrust);
-		if (program && program->user)
-			return gn_fail(err, -EINVAL,
-				       "the program of node %s would run as user %s; add "
-				       "--trust if you trust this topology file",
-				       t->nodes[v].name, program->user);
-	}
-	return 0;
-}
-
 int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 {
 	const struct gn_topology *t = o->topology;
+	GN_CLEANUP(gn_features_free_p) struct gn_feature *features = gn_features_new(t);
 	struct gn_run run = { .topology = t,
+			      .features = features,
+			      .opening = { &run.environment, .listening = o->listening },
 			      .wanted = o->wanted,
 			      .parent_control = o->control,
 			      .notify = o->notify,
@@ -341,24 +297,19 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r == 0)
 		r = check_test_node(&run, err);
 	if (r == 0)
-		r = open_ports(&run, o, err);
-	if (r == 0)
-		r = gn_containers_load(t, err);
+		r = GN_FEATURES_TRY(features, open, &run.opening, err);
 	if (r == 0)
 		r = gn_result_dir_create(&run.dir, t, o->output, gn_topology_resolved(t), err);
-	if (r < 0) {
-		gn_ports_free(run.ports);
+	if (r < 0)
 		return report_junit(&run, o, began, r, err);
-	}
 	if (o->on_directory)
 		o->on_directory(o->context, run.dir.path);
 	if (!o->wanted.quiet)
 		gn_regions_print_placement(t, stderr);
 	GN_CLEANUP(gn_cleaner_dismiss)
-	struct gn_cleaner guard GN_UNUSED = gn_result_dir_guard(run.dir.path, gn_first_container(t));
+	struct gn_cleaner guard GN_UNUSED = gn_result_dir_guard(run.dir.path, run.opening.has_foreign_files);
 
 	r = run_in_directory(&run, err);
-	gn_ports_free(run.ports);
 	r = report_junit(&run, o, began, r, err);
 	r = report_checks(&run, r, o->grades, err);
 	if (r != 0 && !run.has_database)

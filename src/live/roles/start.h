@@ -4,6 +4,7 @@
 #ifndef GN_LIVE_ROLES_START_H
 #define GN_LIVE_ROLES_START_H
 
+#include "live/environment/trust.h"
 #include "live/phases/emulation.h"
 #include "store/directory.h"
 #include "util/log.h"
@@ -19,9 +20,8 @@ struct gn_live_options {
 	const char *kernel;		    /* "host", "uml" or "auto"; NULL means "auto" */
 	const char *shaper;		    /* "netem", "user" or "auto"; NULL means "auto" */
 	struct gn_result_options wanted;    /* final output; .quiet also suppresses the progress line */
-	bool trust;		      /* allow programs to run as the system users that the topology names */
-	bool publishes_ports;	      /* act on the key `ports:`, with which concurrent runs would collide */
-	bool free_ports;	      /* publish them on any free ports */
+	bool trust; /* allow programs to run as the system users that the topology names */
+	enum gn_listening listening;
 	struct gn_test_command *test; /* with its guard started; or NULL */
 	bool writes_junit;	      /* into the result directory, if there are checks */
 	const char *junit;	      /* a file that gets the JUnit report in any case, or NULL */
@@ -52,10 +52,6 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err);
 
 /* Add the derived tables and the results of the checks that need them to the run.db in @dir. */
 int gn_run_conclude(const struct gn_topology *t, const char *dir, struct gn_err *err);
-
-/* Reject a topology that requires --trust, because it names a user of this machine or gives a container
- * access to the machine. Return: 0 or -EINVAL. */
-int gn_live_check_trust(const struct gn_topology *t, struct gn_err *err);
 
 /*
  * Prepare this machine for a live run of @t: check that the required packages are installed, choose

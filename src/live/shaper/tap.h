@@ -16,6 +16,10 @@
  * records always fit. */
 #define GN_TAP_RING_SIZE (UINT32_C(1) << 24)
 
+/* The bytes that a tap and its reader need, for the ring and for the packets in flight. */
+#define GN_TAP_MEMORY  (UINT64_C(64) << 20)
+#define GN_MANUAL_TAPS 16 /* the limit of concurrent commands `gossipnet capture` */
+
 struct gn_tap_record {
 	gn_time t; /* CLOCK_MONOTONIC */
 	uint32_t number;

@@ -8,11 +8,11 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 
-#include "live/features/clients/process/client.h"
 #include "live/node/exchange/exchange.h"
 #include "live/node/shm.h"
 #include "live/node/triggers.h"
-#include "topo/client.h"
+#include "live/uml/vm.h"
+#include "store/gaps.h"
 #include "util/compat.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
@@ -21,225 +21,6 @@
 #include "util/save.h"
 #include "util/spawn.h"
 
-/* The state of the clients in the main process. */
-
-/* A client in one node. */
-struct gn_client_instance {
-	const struct gn_client_plan *plan;
-	uint32_t id, node;
-	char label[2 * GN_NODE_NAME_MAX + 16]; /* "client write in node h1" */
-	pid_t pid;			       /* 0 if the node's program reports the requests */
-	int socket;			       /* -1 unless the process is running */
-	gn_time heard;			       /* when the latest record arrived */
-	bool done, judged;
-	uint32_t acknowledged, lost, unsent;
-	gn_dur lateness_p99, lateness_max;
-	char failure[sizeof((struct gn_client_record){ 0 }.text)]; /* see GN_CLIENT_FAILED */
-	char first_unsent[320];					   /* the label and the cause */
-	struct gn_client_order follow; /* waits to be sent while its type is GN_CLIENT_FOLLOW */
-	/* Of a workload. */
-	struct gn_buffer value; /* the parts of the next operation's value */
-	char *doubt;
-	uint64_t *adds; /* the gn_value_id() of each acknowledged add */
-	size_t n_adds, cap_adds;
-	bool awaits_silence; /* it will read the replicas when the other clients of its history have ended */
-};
-
-struct gn_clients {
-	struct gn_clients_options o;
-	struct gn_store *store;
-	gn_time start, ended; /* ended: 0 until gn_clients_finish() */
-	struct gn_err unread; /* why the values were not read back */
-	int epoll;
-	uint32_t n, running, starting;
-	bool aborted;
-	struct gn_err failure; /* see gn_clients_failure() */
-	struct gn_client_instance of[];
-};
-
-static struct gn_value duration_or_null(gn_dur d)
-{
-	return d ? gn_integer((int64_t)d) : GN_NULL;
-}
-
-/* With a @reason, the number of lost writes is unknown. */
-static void write_durability(struct gn_clients *c, const struct gn_client_instance *i, uint32_t unverified,
-			     const char *reason)
-{
-	gn_store_row(c->store, GN_TABLE_DURABILITY,
-		     GN_ROW(gn_id(i->id), gn_integer(i->acknowledged), reason ? GN_NULL : gn_integer(i->lost),
-			    gn_integer(unverified), gn_text(reason)));
-}
-
-/* @unread: why the final reads, if they are this instance's task, are no evidence. */
-static void write_workload(struct gn_clients *c, const struct gn_client_instance *i, const char *unread)
-{
-	const struct gn_topology *t = c->o.topology;
-	const uint32_t replicas = gn_reads_replicas(i->plan, i->id) ? i->plan->workload.n_replicas : 0;
-	uint32_t instances = 0;
-
-	for (const struct gn_client_plan *p = t->clients; p < t->clients + t->n_clients; p++)
-		instances += gn_share_history(p, i->plan) ? p->n_nodes : 0;
-	gn_store_row(c->store, GN_TABLE_WORKLOAD,
-		     GN_ROW(gn_id(i->id), gn_integer(i->plan->workload.keys), gn_integer(instances),
-			    gn_integer(i->done), gn_text(i->doubt), gn_integer(replicas),
-			    gn_text(replicas ? unread : NULL)));
-}
-
-/* Write the rows that describe an instance before its first request. */
-static void client_rows_begin(struct gn_clients *c, const struct gn_client_instance *i)
-{
-	const struct gn_client_plan *p = i->plan;
-
-	gn_store_row(c->store, GN_TABLE_CLIENT,
-		     GN_ROW(gn_id(i->id), gn_text(p->name), gn_id(i->node), gn_text(gn_client_kind(p)),
-			    duration_or_null(p->interval), duration_or_null(p->timeout),
-			    duration_or_null(p->stall), gn_text(p->workload.history),
-			    gn_text(gn_workload_model_name(p->workload.model))));
-	if (p->workload.model)
-		write_workload(c, i, "the replicas have not been read");
-	if (!p->verify.exchange.kind)
-		return;
-	/* This row remains only if the main process is killed. */
-	gn_store_row(c->store, GN_TABLE_DURABILITY,
-		     GN_ROW(gn_id(i->id), GN_NULL, GN_NULL, GN_NULL,
-			    gn_text("the values have not been read back")));
-}
-
-static void write_request(struct gn_clients *c, struct gn_client_instance *i,
-			  const struct gn_client_record *r)
-{
-	const char *operation = !i->plan->workload.model || r->unsent ? NULL
-				: r->rejected			      ? "rejected"
-					      : gn_workload_function_name(r->operation.function);
-
-	i->acknowledged += r->outcome == GN_REPLY_OK;
-	if (r->unsent && !i->unsent++)
-		snprintf(i->first_unsent, sizeof(i->first_unsent), "%s, %s", i->label, r->text);
-	gn_store_row(c->store, GN_TABLE_REQUEST,
-		     GN_ROW(gn_id(i->id), gn_integer((int64_t)gn_client_planned(i->plan, i->id, r->number)),
-			    gn_integer((int64_t)r->latency), gn_id(r->target),
-			    gn_text(gn_exchange_outcome_name(r->outcome)),
-			    gn_text(r->outcome ? r->text : NULL), duration_or_null(r->connect),
-			    gn_text(operation)));
-}
-
-static void write_lost(struct gn_clients *c, struct gn_client_instance *i, const struct gn_client_record *r)
-{
-	const gn_time t = gn_client_planned(i->plan, i->id, r->number);
-	char value[GN_VALUE_TEXT_SIZE];
-
-	i->lost++;
-	gn_client_value(i->id, r->number, value);
-	gn_store_row(c->store, GN_TABLE_LOST_WRITE,
-		     GN_ROW(gn_id(i->id), gn_integer((int64_t)t), gn_integer((int64_t)(t + r->latency)),
-			    gn_id(r->target), gn_text(value)));
-}
-
-/* Return: false if the value is too long. */
-static bool write_operation(struct gn_clients *c, struct gn_client_instance *i, struct gn_client_record *r)
-{
-	static const char *const outcomes[] = { "ok", "failed", "rejected", "unknown" };
-	const gn_time until = r->operation.t + r->latency;
-	char *expected = r->operation.expected;
-
-	if (!gn_buffer_add(&i->value, r->text, strlen(r->text) + 1, GN_READING_MAX + 1))
-		return false;
-	expected[sizeof(r->operation.expected) - 1] = '\0';
-	gn_make_printable(expected);
-	gn_store_row(c->store, GN_TABLE_OPERATION,
-		     GN_ROW(gn_id(i->id), gn_ns(r->operation.t), gn_ns(until), gn_id(r->target),
-			    gn_text(gn_workload_function_name(r->operation.function)), gn_integer(r->number),
-			    gn_text(*i->value.text ? i->value.text : NULL),
-			    gn_text(*expected ? expected : NULL), gn_text(outcomes[r->outcome]),
-			    gn_integer(r->operation.round)));
-	if (r->operation.function == GN_WORKLOAD_ADD && r->outcome == GN_OPERATION_OK)
-		*GN_APPEND(i->adds, i->n_adds, i->cap_adds) = gn_value_id(r->text, strlen(r->text));
-	i->value.n = 0;
-	return true;
-}
-
-static bool is_valid(const struct gn_clients *c, const struct gn_client_instance *i,
-		     const struct gn_client_record *r)
-{
-	const struct gn_topology *t = c->o.topology;
-	const bool is_in_range = (r->target == GN_NONE || r->target < t->n_nodes) &&
-				 r->latency <= INT64_MAX / 2 && r->connect <= r->latency &&
-				 r->operation.function < GN_WORKLOAD_FUNCTIONS;
-
-	if (r->type == GN_CLIENT_OPERATION)
-		return is_in_range && r->outcome <= GN_OPERATION_UNKNOWN &&
-		       r->number < i->plan->workload.keys && r->operation.t <= INT64_MAX / 2 &&
-		       i->plan->workload.operations[r->operation.function].weight;
-	if (r->type == GN_CLIENT_VERDICT)
-		return i->plan->verify.exchange.kind || gn_reads_replicas(i->plan, i->id);
-	if (r->type != GN_CLIENT_REQUEST && r->type != GN_CLIENT_LOST)
-		return true;
-	return is_in_range && r->outcome < GN_REPLY_OUTCOMES && r->number <= t->duration / i->plan->interval;
-}
-
-/* Store an untrusted record of a running client. Return: false if it is invalid. */
-static bool client_rows_add(struct gn_clients *c, struct gn_client_instance *i, struct gn_client_record *r)
-{
-	if (!is_valid(c, i, r))
-		return false;
-	r->text[sizeof(r->text) - 1] = '\0';
-	gn_make_printable(r->text);
-	switch ((enum gn_client_record_type)r->type) {
-	case GN_CLIENT_REQUEST:
-		write_request(c, i, r);
-		return true;
-	case GN_CLIENT_LOST:
-		write_lost(c, i, r);
-		return true;
-	case GN_CLIENT_VERDICT:
-		i->judged = true;
-		if (i->plan->verify.exchange.kind)
-			write_durability(c, i, r->number,
-					 !i->acknowledged ? "no write was acknowledged"
-					 : *r->text	  ? r->text
-							  : NULL);
-		return true;
-	case GN_CLIENT_TEXT:
-		return gn_buffer_add(&i->value, r->text, strlen(r->text), GN_READING_MAX);
-	case GN_CLIENT_OPERATION:
-		return write_operation(c, i, r);
-	case GN_CLIENT_DOUBT:
-		free(i->doubt);
-		i->doubt = gn_strdup(r->text);
-		return true;
-	case GN_CLIENT_WAITING:
-		gn_log(GN_LOG_INFO, "%s: %s; reading again for up to %.0f s", i->label, r->text,
-		       (double)r->latency / GN_SEC);
-		return true;
-	case GN_CLIENT_DONE:
-		i->done = true;
-		i->lateness_p99 = r->lateness_p99;
-		i->lateness_max = r->lateness_max;
-		return true;
-	case GN_CLIENT_FAILED:
-		strcpy(i->failure, r->text);
-		return true;
-	case GN_CLIENT_ALIVE:
-		return true;
-	case GN_CLIENT_READY:
-		break;
-	}
-	return false;
-}
-
-/* Record why an instance has no verdict on its writes, if it should have one. */
-static void client_rows_end(struct gn_clients *c, const struct gn_client_instance *i)
-{
-	const char *lost = *i->failure ? "the client failed" : "the client's process was lost";
-	const char *unread = !i->done ? lost : i->judged ? NULL : c->unread.text;
-
-	if (i->plan->workload.model)
-		write_workload(c, i, unread);
-	if (i->plan->verify.exchange.kind && unread)
-		write_durability(c, i, i->acknowledged, unread);
-}
-
 #define SILENCE_MAX   (30 * GN_SEC) /* a running client sends a record every second */
 #define ABORT_SILENCE (5 * GN_SEC)
 
@@ -247,6 +28,11 @@ static void client_rows_end(struct gn_clients *c, const struct gn_client_instanc
 #define HARMLESS_LATENESS (25 * GN_MSEC)
 
 enum { STARTING_MAX = 16, SOCKET_BUFFER = 1 << 20, UNREAD_MAX = 1 << 14 };
+
+static bool is_used(const struct gn_topology *t)
+{
+	return t->n_clients;
+}
 
 static int load_libraries(const void *topology, struct gn_err *err)
 {
@@ -258,9 +44,14 @@ static int load_libraries(const void *topology, struct gn_err *err)
 }
 
 /* A child loads the libraries, which would slow down every later fork of this process. */
-int gn_clients_check(const struct gn_topology *t, struct gn_err *err)
+static int check_packages(struct gn_feature *f, struct gn_err *err)
 {
-	return t->n_clients ? gn_run_in_child(load_libraries, t, err) : 0;
+	return gn_run_in_child(load_libraries, f->t, err);
+}
+
+static void size_guest(struct gn_feature *f, struct gn_vm_options *o)
+{
+	o->programs += gn_client_instances(f->t);
 }
 
 /* Describe the failure @text that the client @i has reported. Return: -ECHILD. */
@@ -270,7 +61,7 @@ static int explain(const struct gn_clients *c, const struct gn_client_instance *
 	if (strncmp(text, "its driver", strlen("its driver")))
 		return gn_fail(err, -ECHILD, "%s%s: %s", before, i->label, text);
 	return gn_fail(err, -ECHILD, "%s%s: %s (standard error: nodes/%s/" GN_DRIVER_LOG ")", before,
-		       i->label, text, c->o.topology->nodes[i->node].name, i->plan->name);
+		       i->label, text, c->e->t->nodes[i->node].name, i->plan->name);
 }
 
 /* ---- starting ---- */
@@ -301,13 +92,13 @@ static int start_one(struct gn_clients *c, struct gn_client_instance *i, int hos
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return gn_fail(err, -errno, "%s: cannot create a socket: %m", i->label);
 	const struct gn_client_process_options o = {
-		.topology = c->o.topology,
+		.topology = c->e->t,
 		.plan = i->plan,
 		.instance = i->id,
 		.node = i->node,
-		.enter = { gn_network_netns(c->o.network, i->node), c->o.topology->nodes[i->node].name,
+		.enter = { gn_network_netns(c->e->net, i->node), c->e->t->nodes[i->node].name,
 			   .hosts = hosts },
-		.result_dir = c->o.dir,
+		.result_dir = c->e->o->dir,
 		.socket = ends[1],
 		.parent = self,
 	};
@@ -340,7 +131,7 @@ static int await(struct gn_clients *c, uint32_t most, struct gn_err *err)
 		struct epoll_event e;
 
 		if (epoll_wait(c->epoll, &e, 1, 0) <= 0) {
-			if (!gn_keep_waiting(c->o.cancel))
+			if (!gn_keep_waiting(&c->e->cancel))
 				return gn_fail(err, -EINTR,
 					       "interrupted during startup; no result was written");
 			continue;
@@ -358,14 +149,15 @@ static int await(struct gn_clients *c, uint32_t most, struct gn_err *err)
 	return 0;
 }
 
-static int start_all(struct gn_clients *c, struct gn_err *err)
+static int start_all(struct gn_feature *f, struct gn_err *err)
 {
+	struct gn_clients *c = f->state;
 	GN_CLEANUP(gn_close_p) int hosts = -1;
 	GN_CLEANUP(gn_close_p) int self = pidfd_open(getpid(), 0);
 
 	c->epoll = epoll_create1(EPOLL_CLOEXEC);
 	int r = self < 0 || c->epoll < 0 ? gn_fail(err, -errno, "cannot prepare the clients: %m")
-					 : gn_hosts_open(c->o.topology, &hosts, err);
+					 : gn_hosts_open(c->e->t, &hosts, err);
 
 	for (struct gn_client_instance *i = c->of; r == 0 && i < c->of + c->n; i++) {
 		/* Two processes must not set up the files of one node at the same time. */
@@ -376,14 +168,14 @@ static int start_all(struct gn_clients *c, struct gn_err *err)
 	return r < 0 ? r : await(c, 0, err);
 }
 
-int gn_clients_new(const struct gn_clients_options *o, struct gn_clients **ret, struct gn_err *err)
+/* The coordinator of a distributed run has no instances. */
+static void init(struct gn_feature *f)
 {
-	const struct gn_topology *t = o->topology;
-	struct gn_clients *c = gn_alloc(1, sizeof(*c) + gn_client_instances(t) * sizeof(*c->of));
+	const struct gn_topology *t = f->t;
+	struct gn_clients *c = f->state = gn_alloc(1, sizeof(*c) + gn_client_instances(t) * sizeof(*c->of));
 
-	c->o = *o;
+	c->e = f->e;
 	c->epoll = -1;
-	gn_fail(&c->unread, 0, "the run was interrupted before the values were read back");
 	for (uint32_t k = 0; k < t->n_clients; k++) {
 		const struct gn_client_plan *p = &t->clients[k];
 
@@ -399,19 +191,16 @@ int gn_clients_new(const struct gn_clients_options *o, struct gn_clients **ret, 
 				 t->nodes[i->node].name);
 		}
 	}
-	const int r = c->n ? start_all(c, err) : 0;
-
-	if (r < 0)
-		gn_clients_free(c);
-	else
-		*ret = c;
-	return r;
+	if (gn_is_agent(t))
+		gn_dispatcher_on(f->e->o->dispatcher, GN_MESSAGE_TARGETS, gn_clients_on_targets, c);
 }
 
-struct gn_clients *gn_clients_free(struct gn_clients *c)
+static void detach(struct gn_feature *f)
 {
-	if (!c)
-		return NULL;
+	struct gn_clients *c = f->state;
+
+	if (gn_is_agent(f->t))
+		gn_dispatcher_on(f->e->o->dispatcher, GN_MESSAGE_TARGETS, NULL, NULL);
 	for (uint32_t k = 0; k < c->n; k++)
 		if (c->of[k].pid > 0)
 			kill(c->of[k].pid, SIGKILL);
@@ -424,8 +213,8 @@ struct gn_clients *gn_clients_free(struct gn_clients *c)
 		free(c->of[k].adds);
 	}
 	gn_close_p(&c->epoll);
+	free(c->announced);
 	free(c);
-	return NULL;
 }
 
 /* ---- running ---- */
@@ -452,19 +241,20 @@ static void send_states(struct gn_clients *c)
 void gn_clients_follow(struct gn_clients *c, uint32_t client, const struct gn_target_set *in_state)
 {
 	for (struct gn_client_instance *i = c->of; i < c->of + c->n; i++)
-		if (i->plan - c->o.topology->clients == client)
+		if (i->plan - c->e->t->clients == client)
 			i->follow =
 				(struct gn_client_order){ .type = GN_CLIENT_FOLLOW, .in_state = *in_state };
 	send_states(c);
 }
 
-void gn_clients_begin(struct gn_clients *c, struct gn_store *store, gn_time start)
+static void begin(struct gn_feature *f)
 {
-	c->store = store;
-	c->start = start;
-	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_BEGIN, .t = start });
+	struct gn_clients *c = f->state;
+
+	gn_clients_announce_targets(f);
+	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_BEGIN, .t = f->e->start });
 	for (uint32_t k = 0; k < c->n; k++)
-		client_rows_begin(c, &c->of[k]);
+		gn_client_rows_begin(c, &c->of[k]);
 }
 
 /* Stop listening to a client. @how describes its end, if that was not orderly. */
@@ -483,7 +273,7 @@ static void drop(struct gn_clients *c, struct gn_client_instance *i, const char 
 	else
 		gn_fail(&why, 0, "%s: its process %s, so requests are missing from the result", i->label,
 			how);
-	c->o.on_error(c->o.context, why.text);
+	gn_emulation_error(c->e, why.text);
 	if (!*c->failure.text)
 		gn_fail(&c->failure, 0, "%s",
 			*i->failure ? why.text : "a client's process died or stopped responding");
@@ -500,7 +290,7 @@ static void read_batch(struct gn_clients *c, struct gn_client_instance *i)
 		return;
 	i->heard = gn_now();
 	for (ssize_t k = 0; are_valid && k < n / (ssize_t)sizeof(*batch); k++)
-		are_valid = client_rows_add(c, i, &batch[k]);
+		are_valid = gn_client_rows_add(c, i, &batch[k]);
 	if (n <= 0 || !are_valid || i->done)
 		drop(c, i, are_valid ? "died or ran out of memory" : "sent an invalid record");
 }
@@ -509,7 +299,7 @@ static void read_batch(struct gn_clients *c, struct gn_client_instance *i)
  * machines cannot be heard, so it waits until their last requests must have ended. */
 static void release_reader(const struct gn_clients *c, struct gn_client_instance *reader)
 {
-	const struct gn_topology *t = c->o.topology;
+	const struct gn_topology *t = c->e->t;
 	struct gn_client_order order = { .type = GN_CLIENT_READ_REPLICAS };
 
 	for (const struct gn_client_instance *i = c->of; i < c->of + c->n; i++)
@@ -529,7 +319,7 @@ static void release_reader(const struct gn_clients *c, struct gn_client_instance
 			if (gn_is_local(t, p->nodes[k]))
 				continue;
 			order.t = GN_MAX(order.t,
-					 c->start + GN_MIN(p->until, c->ended - c->start) + p->timeout);
+					 c->e->start + GN_MIN(p->until, c->ended - c->e->start) + p->timeout);
 			order.n_adds =
 				p->workload.operations[GN_WORKLOAD_ADD].weight ? SIZE_MAX : order.n_adds;
 		}
@@ -539,13 +329,14 @@ static void release_reader(const struct gn_clients *c, struct gn_client_instance
 	gn_send_with_fd(reader->socket, &order, sizeof(order), adds);
 }
 
-void gn_clients_collect(struct gn_clients *c, gn_time until)
+/* Store the records that have arrived, until the time @until or a backlog of the store. */
+static void collect(struct gn_clients *c, gn_time until)
 {
 	struct epoll_event e;
 
 	send_states(c);
 	while (c->running && epoll_wait(c->epoll, &e, 1, 0) > 0) {
-		if (!c->aborted && gn_store_has_backlog(c->store))
+		if (!c->aborted && gn_store_has_backlog(c->e->store))
 			return;
 		read_batch(c, e.data.ptr);
 		if (gn_now() > until)
@@ -558,24 +349,25 @@ void gn_clients_collect(struct gn_clients *c, gn_time until)
 			release_reader(c, i);
 }
 
+static int poll_clients(struct gn_feature *f, gn_time next_fault, struct gn_err *err GN_UNUSED)
+{
+	collect(f->state, GN_MIN(gn_now() + GN_DRAIN_BUDGET, next_fault));
+	return 0;
+}
+
 /* ---- ending ---- */
 
-void gn_clients_finish(struct gn_clients *c, gn_time ended)
+/* End the requests, and have the clients read their values back. */
+static void finish(struct gn_feature *f, bool has_failed)
 {
-	c->ended = ended;
+	struct gn_clients *c = f->state;
+
+	if (has_failed || f->e->interrupted)
+		return;
+	c->ended = f->e->ended;
 	for (struct gn_client_instance *i = c->of; i < c->of + c->n; i++)
 		i->awaits_silence = gn_reads_replicas(i->plan, i->id);
-	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_FINISH, .t = ended });
-}
-
-bool gn_clients_are_done(const struct gn_clients *c)
-{
-	return !c->running;
-}
-
-const char *gn_clients_failure(const struct gn_clients *c)
-{
-	return *c->failure.text ? c->failure.text : NULL;
+	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_FINISH, .t = c->ended });
 }
 
 /* A client may have many records queued, so keep reading while they arrive. */
@@ -586,7 +378,7 @@ static void abort_all(struct gn_clients *c)
 	c->aborted = true;
 	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_ABORT });
 	while (c->running && gn_now() < deadline && gn_wait_for(c->epoll, POLLIN, gn_now() + ABORT_SILENCE))
-		gn_clients_collect(c, deadline);
+		collect(c, deadline);
 	for (uint32_t k = 0; k < c->n; k++)
 		if (c->of[k].socket >= 0)
 			drop(c, &c->of[k], "stopped responding");
@@ -609,13 +401,50 @@ static void measure(const struct gn_client_instance *i, struct gn_measures *m)
 	}
 }
 
-void gn_clients_end(struct gn_clients *c, struct gn_measures *measures)
+/* Wait for the requests in flight and for the read-back. The measures borrow texts from the clients. */
+static void await_end(struct gn_feature *f, bool has_failed)
 {
-	abort_all(c);
+	struct gn_clients *c = f->state;
+	struct emulation *e = f->e;
 
-	for (const struct gn_client_instance *i = c->of; i < c->of + c->n; i++) {
-		client_rows_end(c, i);
-		if (i->done)
-			measure(i, measures);
+	while (!has_failed && !e->interrupted && c->running) {
+		gn_event_loop_run_once(&e->loop, gn_now() + GN_WAIT_INTERVAL);
+		collect(c, gn_now() + GN_TICK);
+		has_failed = e->o->role->drain && !e->o->role->drain(e);
+		if (e->interrupted)
+			e->outcome.ending = GN_ENDED_INTERRUPT;
 	}
+	abort_all(c);
+	for (const struct gn_client_instance *i = c->of; i < c->of + c->n; i++) {
+		gn_client_rows_end(c, i);
+		if (i->done)
+			measure(i, &e->measures);
+	}
+	if (*c->failure.text)
+		gn_emulation_record_failure(e, GN_FAILURE_SUPPORT, c->failure.text);
 }
+
+/* The coordinator has the measures of all agents. */
+static int write_gaps(struct gn_feature *f, struct gn_err *err GN_UNUSED)
+{
+	if (!gn_is_agent(f->t) && f->e->measures.of[GN_MEASURE_CLIENT_UNSENT].value > 0)
+		gn_store_gap(f->e->store, (struct gn_gap){ GN_GAP_UNSENT_REQUESTS, GN_GAP_UNTIMED, GN_NONE,
+							   .subject = "a client" });
+	gn_clients_record_unseen_targets(f->state);
+	return 0;
+}
+
+const struct gn_feature_type gn_feature_clients = {
+	.is_used = is_used,
+	.check_packages = check_packages,
+	.size_guest = size_guest,
+	.init = init,
+	.on_ready = start_all,
+	.begin = begin,
+	.after_faults = gn_clients_announce_targets,
+	.poll = poll_clients,
+	.end = finish,
+	.await_end = await_end,
+	.write = write_gaps,
+	.detach = detach,
+};

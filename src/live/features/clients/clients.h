@@ -1,60 +1,67 @@
 /* SPDX-License-Identifier: MIT */
-/* The main process's side of `clients:`. It starts and ends the client processes
- * (live/features/clients/process), and stores their records in the tables `client`, `request`, `durability`,
- * `lost_write`, `operation` and `workload`. */
+/* The main process's side of `clients:`: the steps that start, direct and end the client processes. The
+ * directory process/ has the code of those processes. */
 #ifndef GN_LIVE_FEATURES_CLIENTS_CLIENTS_H
 #define GN_LIVE_FEATURES_CLIENTS_CLIENTS_H
 
-#include "live/fidelity/verdict.h"
-#include "live/net/network.h"
-#include "store/store.h"
+#include "live/features/clients/process/client.h"
+#include "live/phases/emulation.h"
 
-struct gn_clients;
-struct gn_target_set;
-
-struct gn_clients_options {
-	const struct gn_topology *topology; /* all borrowed */
-	const struct gn_network *network;
-	const char *dir; /* absolute path of the result directory */
-	const struct gn_cancel_check *cancel;
-	void (*on_error)(void *context, const char *text); /* a client process was lost */
-	void *context;
+/* A client in one node. */
+struct gn_client_instance {
+	const struct gn_client_plan *plan;
+	uint32_t id, node;
+	char label[2 * GN_NODE_NAME_MAX + 16]; /* "client write in node h1" */
+	pid_t pid;			       /* 0 if the node's program reports the requests */
+	int socket;			       /* -1 unless the process is running */
+	gn_time heard;			       /* when the latest record arrived */
+	bool done, judged;
+	uint32_t acknowledged, lost, unsent;
+	gn_dur lateness_p99, lateness_max;
+	char failure[sizeof((struct gn_client_record){ 0 }.text)]; /* see GN_CLIENT_FAILED */
+	char first_unsent[320];					   /* the label and the cause */
+	struct gn_client_order follow; /* waits to be sent while its type is GN_CLIENT_FOLLOW */
+	/* Of a workload. */
+	struct gn_buffer value; /* the parts of the next operation's value */
+	char *doubt;
+	uint64_t *adds; /* the gn_value_id() of each acknowledged add */
+	size_t n_adds, cap_adds;
+	bool awaits_silence; /* it will read the replicas when the other clients of its history have ended */
 };
 
-/* Check, before anything is built, that the libraries which the clients need can be loaded. */
-int gn_clients_check(const struct gn_topology *t, struct gn_err *err);
-
-/* Start the client processes, and wait until they are ready. Return: 0; -EINTR if the wait was cancelled; or
- * another -Exxx. */
-int gn_clients_new(const struct gn_clients_options *o, struct gn_clients **ret, struct gn_err *err);
-
-/* Kill the client processes. Return: NULL. */
-struct gn_clients *gn_clients_free(struct gn_clients *c);
-
-/* Let the clients send their requests in a run that starts at @start (CLOCK_MONOTONIC). */
-void gn_clients_begin(struct gn_clients *c, struct gn_store *store, gn_time start);
+struct gn_clients {
+	struct emulation *e;
+	gn_time ended; /* 0 until the clients were told to finish */
+	int epoll;
+	uint32_t n, running, starting;
+	bool aborted;
+	struct gn_err failure;			/* the first one of a client process or its driver */
+	struct gn_announced_targets *announced; /* by client; NULL if none follows a state */
+	struct gn_client_instance of[];
+};
 
 /* Tell the instances of the topology's client number @client which targets are in the state that it follows.
  */
 void gn_clients_follow(struct gn_clients *c, uint32_t client, const struct gn_target_set *in_state);
 
-/* Store the records that have arrived. Unless the clients were aborted, this stops at the time @until, and
- * when the store has a backlog. */
-void gn_clients_collect(struct gn_clients *c, gn_time until);
+/* ---- rows.c ---- */
 
-/**
- * gn_clients_finish() - end the requests at @ended, and have the clients read their values back.
- *
- * Call gn_clients_collect() until gn_clients_are_done().
- */
-void gn_clients_finish(struct gn_clients *c, gn_time ended);
-bool gn_clients_are_done(const struct gn_clients *c);
+/* Write the rows that describe an instance before its first request. */
+void gn_client_rows_begin(struct gn_clients *c, const struct gn_client_instance *i);
 
-/* Abort the clients that are not done, store the remaining rows and set the clients' fidelity measures, which
- * borrow texts from @c. */
-void gn_clients_end(struct gn_clients *c, struct gn_measures *measures);
+/* Store an untrusted record of a running client. Return: false if it is invalid. */
+bool gn_client_rows_add(struct gn_clients *c, struct gn_client_instance *i, struct gn_client_record *r);
 
-/* Return why the run has failed if a client process or its driver has failed, and otherwise NULL. */
-const char *gn_clients_failure(const struct gn_clients *c);
+/* Record why an instance has no verdict on its writes, if it should have one. */
+void gn_client_rows_end(struct gn_clients *c, const struct gn_client_instance *i);
+
+/* ---- announcements.c ---- */
+
+/* Tell the clients that follow a state what has changed. An agent does so when it gets GN_MESSAGE_TARGETS. */
+void gn_clients_announce_targets(struct gn_feature *f);
+gn_message_handler gn_clients_on_targets;
+
+/* Record a gap for each client whose state none of its targets ever had. */
+void gn_clients_record_unseen_targets(const struct gn_clients *clients);
 
 #endif

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/features/ports/ports.h"
-
+/*
+ * Publishes ports of nodes on the machine's loopback interface, with two processes. The forwarder has no
+ * privileges and handles all traffic. Entering a node's network namespace needs privileges, so the forwarder
+ * gets its sockets in the nodes from the connector, which reads nothing but the index of a published port.
+ * The machine needs no route or firewall rule, so no root is required.
+ */
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -13,290 +16,16 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include "topo/load/load.h"
+#include "live/control/control.h"
+#include "live/control/test_command.h"
+#include "live/features/ports/forwarder.h"
+#include "live/phases/emulation.h"
 #include "topo/networks.h"
 #include "topo/published_ports.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
 #include "util/privileges.h"
 #include "util/spawn.h"
-
-/*
- * The forwarder stores no data. It peeks at the bytes of a TCP connection, and consumes only as many as the
- * other socket accepts, so that the kernel's flow control reaches from end to end.
- */
-
-enum { BATCH = 16 }; /* operations on one socket before the others get their turn */
-
-static void note_transfer(const struct gn_port_forwarder *f, uint32_t target)
-{
-	if (f->on_transfer)
-		f->on_transfer(f->context, target);
-}
-
-/* ---- TCP ---- */
-
-enum flow { FLOWING, BLOCKED, ENDED };
-
-struct connection {
-	struct gn_port_forwarder *forwarder;
-	struct gn_descriptor ends[2]; /* the client and the target */
-	enum flow from[2];	      /* the state of the data from each end to the other */
-	uint32_t target;
-};
-
-static void close_with_reset(int fd)
-{
-	setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 }, sizeof(struct linger));
-	close(fd);
-}
-
-static void end_connection(struct connection *c, bool reset)
-{
-	for (int i = 0; i < 2; i++) {
-		gn_descriptor_watch(&c->forwarder->loop, &c->ends[i], 0);
-		if (reset)
-			close_with_reset(c->ends[i].fd);
-		else
-			close(c->ends[i].fd);
-	}
-	c->forwarder->n_connections--;
-	free(c);
-}
-
-/* Move data from the end @i to the other. Return: the number of bytes, 0 at the end of the data, or -Exxx. */
-static ssize_t move_data(struct connection *c, int i)
-{
-	char *buffer = c->forwarder->buffer;
-	const ssize_t got = recv(c->ends[i].fd, buffer, sizeof(c->forwarder->buffer), MSG_PEEK);
-
-	if (got <= 0)
-		return got ? -errno : 0;
-	note_transfer(c->forwarder, c->target);
-	const ssize_t sent = send(c->ends[!i].fd, buffer, (size_t)got, MSG_NOSIGNAL);
-
-	if (sent < got)
-		c->from[i] = BLOCKED;
-	return sent < 0 || recv(c->ends[i].fd, buffer, (size_t)sent, MSG_TRUNC) < 0 ? -errno : sent;
-}
-
-/* A server may answer a request with an error and a reset. Pass on what has arrived before the reset. */
-static void abort_connection(struct connection *c)
-{
-	for (int i = 0; i < 2; i++)
-		for (int k = 0; k < BATCH && move_data(c, i) > 0;)
-			k++;
-	end_connection(c, true);
-}
-
-/* Return false if the connection has failed. */
-static bool advance(struct connection *c, int i)
-{
-	c->from[i] = FLOWING;
-	for (int k = 0; k < BATCH && c->from[i] == FLOWING; k++) {
-		const ssize_t moved = move_data(c, i);
-
-		if (moved < 0)
-			return moved == -EAGAIN;
-		if (moved == 0) {
-			c->from[i] = ENDED;
-			return shutdown(c->ends[!i].fd, SHUT_WR) == 0;
-		}
-	}
-	return true;
-}
-
-/* An idle end is watched for a reset, unless it is shut down: it would then report a hang-up incessantly. */
-static bool watch_ends(struct connection *c)
-{
-	static const uint32_t as_source[] = { [FLOWING] = EPOLLIN, [BLOCKED] = 0, [ENDED] = 0 };
-	static const uint32_t as_sink[] = { [FLOWING] = EPOLLERR, [BLOCKED] = EPOLLOUT, [ENDED] = 0 };
-
-	for (int i = 0; i < 2; i++)
-		if (gn_descriptor_watch(&c->forwarder->loop, &c->ends[i],
-					as_source[c->from[i]] | as_sink[c->from[!i]]))
-			return false;
-	return true;
-}
-
-static void on_connection(struct gn_descriptor *d)
-{
-	struct connection *c = d->context;
-	const int i = d == &c->ends[1];
-	bool alive = !(d->ready & EPOLLERR) && (!(d->ready & EPOLLHUP) || c->from[!i] == ENDED);
-
-	if (alive && c->from[i] == FLOWING)
-		alive = advance(c, i);
-	if (alive && c->from[!i] == BLOCKED && (d->ready & EPOLLOUT))
-		alive = advance(c, !i);
-	if (alive && c->from[0] == ENDED && c->from[1] == ENDED)
-		end_connection(c, false);
-	else if (!alive || !watch_ends(c))
-		abort_connection(c);
-}
-
-static bool has_room(struct gn_port_forwarder *f)
-{
-	if (f->n_connections < f->max_connections)
-		return true;
-	if (!f->has_warned)
-		gn_log(GN_LOG_WARNING,
-		       "the published ports have reached their limit of %u connections; further "
-		       "ones are reset until some are closed",
-		       f->max_connections);
-	f->has_warned = true;
-	return false;
-}
-
-static void start_connection(struct gn_port_forwarder *f, int client, uint32_t target)
-{
-	const int fds[2] = { client, has_room(f) ? f->connect(f->context, target) : -1 };
-
-	if (fds[1] < 0) {
-		close_with_reset(client);
-		return;
-	}
-	struct connection *c = gn_alloc(1, sizeof(*c));
-
-	/* The client's data, and above all its end, must wait until the target has accepted. */
-	*c = (struct connection){ .forwarder = f, .from = { BLOCKED, FLOWING }, .target = target };
-	note_transfer(f, target);
-	for (int i = 0; i < 2; i++) {
-		c->ends[i] = (struct gn_descriptor){ .fd = fds[i], .on_ready = on_connection, .context = c };
-		setsockopt(fds[i], IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
-	}
-	f->n_connections++;
-	if (!watch_ends(c))
-		end_connection(c, true);
-}
-
-static void on_tcp_listener(struct gn_descriptor *d)
-{
-	for (int k = 0, client; k < BATCH && (client = accept4(d->fd, NULL, NULL, SOCK_NONBLOCK)) >= 0; k++)
-		start_connection(d->context, client, ((struct gn_port_listener *)d)->target);
-}
-
-/* ---- UDP ---- */
-
-/* Each client has its own socket to the target, so that replies find their way back. */
-struct gn_udp_session {
-	struct gn_descriptor target; /* must be the first member */
-	const struct gn_port_listener *listener;
-	struct sockaddr_in6 client; /* or a struct sockaddr_in */
-	socklen_t client_size;
-	gn_time used;
-};
-
-static void end_session(struct gn_port_forwarder *f, unsigned i)
-{
-	struct gn_udp_session *s = f->sessions[i];
-
-	gn_descriptor_watch(&f->loop, &s->target, 0);
-	close(s->target.fd);
-	free(s);
-	f->sessions[i] = f->sessions[--f->n_sessions];
-}
-
-static unsigned idlest_session(const struct gn_port_forwarder *f)
-{
-	unsigned idlest = 0;
-
-	for (unsigned i = 1; i < f->n_sessions; i++)
-		if (f->sessions[i]->used < f->sessions[idlest]->used)
-			idlest = i;
-	return idlest;
-}
-
-static void on_expiry(struct gn_timer *t)
-{
-	struct gn_port_forwarder *f = t->context;
-	const gn_time now = gn_now();
-
-	for (unsigned i = f->n_sessions; i-- > 0;)
-		if (f->sessions[i]->used + f->session_timeout <= now)
-			end_session(f, i);
-	if (f->n_sessions)
-		gn_timer_set(&f->loop, t, f->sessions[idlest_session(f)]->used + f->session_timeout);
-}
-
-/* recv() also consumes the error that a closed port causes. The session outlasts a restart of its server. */
-static void on_reply(struct gn_descriptor *d)
-{
-	struct gn_udp_session *s = (struct gn_udp_session *)d;
-	struct gn_port_forwarder *f = d->context;
-	ssize_t got;
-
-	for (int k = 0; k < BATCH && (got = recv(d->fd, f->buffer, sizeof(f->buffer), 0)) >= 0; k++) {
-		sendto(s->listener->socket.fd, f->buffer, (size_t)got, 0, (struct sockaddr *)&s->client,
-		       s->client_size);
-		s->used = gn_now();
-	}
-}
-
-/* Find or create the session with the listener and the client of @key. Return NULL on failure. */
-static struct gn_udp_session *session_for(struct gn_port_forwarder *f, const struct gn_udp_session *key)
-{
-	for (unsigned i = 0; i < f->n_sessions; i++)
-		if (f->sessions[i]->listener == key->listener &&
-		    !memcmp(&f->sessions[i]->client, &key->client, key->client_size))
-			return f->sessions[i];
-	if (f->n_sessions == f->max_sessions)
-		end_session(f, idlest_session(f));
-	GN_CLEANUP(gn_close_p) int fd = f->connect(f->context, key->listener->target);
-
-	if (fd < 0)
-		return NULL;
-	GN_CLEANUP(gn_free_p) struct gn_udp_session *s = gn_memdup(key, sizeof(*key));
-
-	s->target = (struct gn_descriptor){ .fd = fd, .on_ready = on_reply, .context = f };
-	if (gn_descriptor_watch(&f->loop, &s->target, EPOLLIN))
-		return NULL;
-	gn_steal_fd(&fd);
-	if (!f->n_sessions)
-		gn_timer_set(&f->loop, &f->expiry, gn_now() + f->session_timeout);
-	return f->sessions[f->n_sessions++] = gn_steal_ptr(&s);
-}
-
-static void on_udp_listener(struct gn_descriptor *d)
-{
-	struct gn_port_forwarder *f = d->context;
-
-	for (int k = 0; k < BATCH; k++) {
-		struct gn_udp_session key = { .listener = (struct gn_port_listener *)d,
-					      .client_size = sizeof(key.client) };
-		const ssize_t got = recvfrom(d->fd, f->buffer, sizeof(f->buffer), 0,
-					     (struct sockaddr *)&key.client, &key.client_size);
-		struct gn_udp_session *s = got < 0 ? NULL : session_for(f, &key);
-
-		if (!s)
-			return;
-		s->used = gn_now();
-		note_transfer(f, key.listener->target);
-		/* The error belongs to an earlier datagram. */
-		if (send(s->target.fd, f->buffer, (size_t)got, 0) < 0 && errno == ECONNREFUSED)
-			send(s->target.fd, f->buffer, (size_t)got, 0);
-	}
-}
-
-/* ---- both protocols ---- */
-
-int gn_port_forwarder_run(struct gn_port_forwarder *f, struct gn_port_listener *listeners, size_t n,
-			  struct gn_err *err)
-{
-	f->expiry = (struct gn_timer){ .on_expire = on_expiry, .context = f };
-	f->sessions = gn_alloc(f->max_sessions, sizeof(*f->sessions));
-	int r = gn_event_loop_open(&f->loop, err);
-
-	for (struct gn_port_listener *l = listeners; !r && l < listeners + n; l++) {
-		l->socket.on_ready = l->udp ? on_udp_listener : on_tcp_listener;
-		l->socket.context = f;
-		if ((r = gn_descriptor_watch(&f->loop, &l->socket, EPOLLIN)))
-			gn_fail(err, r, "cannot watch a listening socket: %s", strerror(-r));
-	}
-	while (!r)
-		gn_event_loop_run_once(&f->loop, GN_NEVER);
-	return r;
-}
 
 #define FORWARDER_USER	UINT32_C(0x0ffdfff0) /* added to GN_NODE_UID */
 #define SESSION_TIMEOUT (90 * GN_SEC)
@@ -308,8 +37,9 @@ struct gn_ports {
 	struct gn_published_ports bound; /* the plan, with the ports that were chosen */
 	struct gn_port_listener listeners[2 * GN_PUBLISHED_PORTS_MAX];
 	size_t n_listeners;
-	char *text;
-	_Atomic uint64_t *bypasses; /* shared with the forwarder */
+	char *text;		    /* the mapping, with a line for each port or range of ports */
+	unsigned n_logged;	    /* lines of the mapping */
+	_Atomic uint64_t *bypasses; /* see struct gn_fault_support; shared with the forwarder */
 	int channel;		    /* in the forwarder: the socket to the connector */
 	pid_t connector, forwarder;
 };
@@ -457,9 +187,9 @@ static int check_machines(const struct gn_topology *t, struct gn_err *err)
 	return 0;
 }
 
-int gn_ports_open(const struct gn_topology *t, bool any_free, struct gn_ports **ret, struct gn_err *err)
+/* Each agent of a distributed run opens the ports of its own nodes, and the coordinator opens none. */
+static int open_all(struct gn_ports *p, const struct gn_topology *t, bool any_free, struct gn_err *err)
 {
-	struct gn_ports *p = gn_alloc(1, sizeof(*p));
 	int r = check_machines(t, err);
 
 	p->t = t;
@@ -486,26 +216,7 @@ int gn_ports_open(const struct gn_topology *t, bool any_free, struct gn_ports **
 
 	gn_published_ports_print(t, &p->bound, "", gn_string_begin(&text));
 	p->text = gn_string_finish(&text);
-	if (r)
-		gn_ports_free(p);
-	else
-		*ret = p;
 	return r;
-}
-
-const struct gn_published_ports *gn_ports_bound(const struct gn_ports *p)
-{
-	return p ? &p->bound : NULL;
-}
-
-const char *gn_ports_text(const struct gn_ports *p)
-{
-	return p ? p->text : "";
-}
-
-const _Atomic uint64_t *gn_ports_bypasses(const struct gn_ports *p)
-{
-	return p ? p->bypasses : NULL;
 }
 
 /* ---- the connector ---- */
@@ -644,20 +355,116 @@ static pid_t start_process(struct gn_ports *p, const struct gn_network *net, int
 	_exit(EXIT_FAILURE);
 }
 
-void gn_ports_log(unsigned i, const char *line)
+/* ---- telling the user and the test command ---- */
+
+/* A command in a node gets the addresses within the network, so that one suite works in both places. */
+static void export_port(const struct gn_test_command *c, const char *node, const struct gn_published_port *p)
 {
-	if (i == LINES_SHOWN)
-		gn_log(GN_LOG_INFO, "`gossipnet ls` lists the other published ports");
-	gn_log(i < LINES_SHOWN ? GN_LOG_INFO : GN_LOG_DEBUG, "published %.*s", (int)strcspn(line, "\n"),
-	       line);
+	GN_CLEANUP(gn_free_p)
+	char *host = gn_strdup(c->node ? node : p->address.family ? GN_IP(&p->address) : "127.0.0.1");
+	GN_CLEANUP(gn_free_p) char *port = gn_format("%u", c->node ? p->port : p->host_port);
+	GN_CLEANUP(gn_free_p) char *address = gn_format(strchr(host, ':') ? "[%s]:%s" : "%s:%s", host, port);
+	const char *const parts[][2] = { { "HOST", host }, { "PORT", port }, { "ADDR", address } };
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(parts); i++) {
+		GN_CLEANUP(gn_free_p)
+		char *name =
+			gn_format("GOSSIPNET_%s_%s_%u%s", parts[i][0], node, p->port, p->udp ? "_UDP" : "");
+
+		gn_test_command_export(c, name, parts[i][1]);
+	}
 }
 
-int gn_ports_start(struct gn_ports *p, const struct gn_network *net, struct gn_err *err)
+static bool share_variables(const char *a, const char *b)
+{
+	while (*a && *b && gn_variable_char(*a) == gn_variable_char(*b))
+		a++, b++;
+	return !*a && !*b;
+}
+
+static void export_ports(const struct gn_test_command *c, const struct gn_topology *t,
+			 const struct gn_published_ports *ports)
+{
+	for (uint32_t i = 0; i < ports->n; i++) {
+		const struct gn_published_port *p = &ports->all[i];
+		const char *name = t->nodes[p->node].name;
+
+		export_port(c, name, p);
+		for (const struct gn_published_port *q = ports->all; q < p; q++)
+			if (q->port == p->port && q->udp == p->udp && q->node != p->node &&
+			    share_variables(name, t->nodes[q->node].name))
+				gn_log(GN_LOG_WARNING,
+				       "the variables for port %u of %s replace those of %s; rename one of the nodes",
+				       p->port, name, t->nodes[q->node].name);
+	}
+}
+
+static void log_line(struct gn_ports *p, const char *line)
+{
+	if (p->n_logged == LINES_SHOWN)
+		gn_log(GN_LOG_INFO, "`gossipnet ls` lists the other published ports");
+	gn_log(p->n_logged++ < LINES_SHOWN ? GN_LOG_INFO : GN_LOG_DEBUG, "published %s", line);
+}
+
+static int on_port_of_agent(void *context, uint32_t from, const struct gn_channel_message *m,
+			    struct gn_err *err GN_UNUSED)
+{
+	const struct gn_feature *f = context;
+	struct gn_err text;
+	uint32_t unused;
+
+	if (gn_message_text(m, &unused, &text) < 0)
+		return -EBADMSG;
+	GN_CLEANUP(gn_free_p)
+	char *line = gn_format("%s on machine %s", text.text, f->t->placement->machines[from].name);
+
+	gn_control_add_ports(f->e->o->server, line);
+	gn_control_add_ports(f->e->o->server, "\n");
+	log_line(f->state, line);
+	return 0;
+}
+
+/* ---- the steps ---- */
+
+static bool is_used(const struct gn_topology *t)
+{
+	return t->published;
+}
+
+static int open_ports(struct gn_feature *f, struct gn_feature_opening *o, struct gn_err *err)
+{
+	if (gn_is_coordinator(f->t) || (o->listening && !o->environment->is_guest)) {
+		f->state = gn_alloc(1, sizeof(struct gn_ports));
+		return open_all(f->state, f->t, o->listening == GN_LISTEN_ON_FREE_PORTS, err);
+	}
+	gn_log(GN_LOG_WARNING, "the key \"ports\" has no effect %s",
+	       o->listening ? "in the guest kernel; use --kernel host, or run the client with gossipnet exec"
+			    : "here, because only gossipnet run publishes ports");
+	return 0;
+}
+
+static void announce(struct gn_feature *f)
+{
+	const struct gn_emulation_options *o = f->e->o;
+	const struct gn_ports *p = f->state;
+
+	if (gn_is_coordinator(f->t)) {
+		gn_dispatcher_on(o->dispatcher, GN_MESSAGE_PORT, on_port_of_agent, f);
+		if (o->test)
+			gn_log(GN_LOG_WARNING,
+			       "the command gets no variables for the ports, which are published on the agents' machines; run the client with gossipnet exec");
+	} else if (p && o->server) {
+		f->e->support.bypasses = p->bypasses;
+		gn_control_add_ports(o->server, p->text);
+		if (o->test)
+			export_ports(o->test, f->t, &p->bound);
+	}
+}
+
+static int start_processes(struct gn_ports *p, const struct gn_network *net, struct gn_err *err)
 {
 	int pair[2];
 
-	if (!p || !p->bound.n)
-		return 0;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		return gn_fail(err, -errno, "cannot create a socket for the published ports: %m");
 	p->connector = start_process(p, net, pair[0], err);
@@ -665,35 +472,60 @@ int gn_ports_start(struct gn_ports *p, const struct gn_network *net, struct gn_e
 	close(pair[0]);
 	close(pair[1]);
 	close_listeners(p, 0);
-	if (p->forwarder < 0)
-		return p->forwarder;
-	unsigned i = 0;
+	return GN_MIN(p->forwarder, 0);
+}
 
-	for (const char *line = p->text; *line; line += strcspn(line, "\n") + 1)
-		gn_ports_log(i++, line);
+/* If the processes cannot start, the run continues without its ports. */
+static int start(struct gn_feature *f, struct gn_err *err)
+{
+	struct gn_ports *p = f->state;
+
+	if (!p || !p->bound.n)
+		return 0;
+	if (start_processes(p, f->e->net, err) < 0) {
+		gn_emulation_error(f->e, err->text);
+		return 0;
+	}
+	for (char *rest = p->text, *line; (line = strsep(&rest, "\n")) && *line;) {
+		log_line(p, line);
+		if (gn_is_agent(f->t))
+			gn_dispatcher_send_text(f->e->o->dispatcher, 0, GN_MESSAGE_PORT, 0, line);
+	}
 	return 0;
 }
 
-void gn_ports_stop(struct gn_ports *p)
+static void detach(struct gn_feature *f)
 {
+	const struct gn_ports *p = f->state;
+
 	if (!p)
 		return;
+	if (gn_is_coordinator(f->t))
+		gn_dispatcher_on(f->e->o->dispatcher, GN_MESSAGE_PORT, NULL, NULL);
 	if (p->forwarder > 0 && waitpid(p->forwarder, NULL, WNOHANG))
 		gn_log(GN_LOG_WARNING, "the published ports closed early, because their forwarder died");
 	else
 		gn_kill_and_reap(p->forwarder);
 	gn_kill_and_reap(p->connector);
-	p->forwarder = p->connector = 0;
-	close_listeners(p, 0);
 }
 
-struct gn_ports *gn_ports_free(struct gn_ports *p)
+static void close_ports(struct gn_feature *f)
 {
-	gn_ports_stop(p);
+	struct gn_ports *p = f->state;
+
 	if (!p)
-		return NULL;
+		return;
+	close_listeners(p, 0);
 	munmap((void *)p->bypasses, p->t->n_nodes * sizeof(*p->bypasses));
 	free(p->text);
 	free(p);
-	return NULL;
 }
+
+const struct gn_feature_type gn_feature_ports = {
+	.is_used = is_used,
+	.open = open_ports,
+	.init = announce,
+	.on_wired = start,
+	.detach = detach,
+	.close = close_ports,
+};

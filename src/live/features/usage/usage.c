@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/features/usage/usage.h"
-
+/*
+ * Records the resources and the traffic of the nodes in the tables `resource`, `traffic` and `connection`. A
+ * separate process (sampler.h) does the measuring, so that it cannot delay a fault. If it cannot measure
+ * something, the result says so and the run continues.
+ */
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 
 #include "live/features/usage/sampler.h"
+#include "live/phases/emulation.h"
 #include "store/gaps.h"
 #include "topo/usage.h"
 #include "util/spawn.h"
@@ -92,20 +96,19 @@ static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends, boo
 	return GN_MIN(u->pid, 0);
 }
 
-int gn_usage_new(const struct gn_nodes *nodes, const struct gn_network *net,
-		 const struct gn_environment *environment, const struct gn_cancel_check *cancel,
-		 struct gn_usage **ret, struct gn_err *err)
+static bool is_used(const struct gn_topology *t)
 {
-	const struct gn_topology *t = nodes->topology;
+	return t->usage && t->usage->interval && !gn_is_coordinator(t);
+}
+
+static int start_sampler(struct gn_feature *f, struct gn_err *err)
+{
+	const struct gn_environment *environment = &f->e->o->environment;
 	GN_CLEANUP(gn_far_ends_done) struct gn_far_ends ends = { 0 };
+	struct gn_usage *u = f->state = gn_alloc(1, sizeof(*u));
 
-	if (!t->usage || !t->usage->interval)
-		return 0;
-	gn_far_ends_init(&ends, net, environment->shaper);
-	struct gn_usage *u = gn_alloc(1, sizeof(*u));
-
-	*u = (struct gn_usage){ .t = t, .nodes = nodes, .cancel = cancel, .socket = -1 };
-	*ret = u;
+	gn_far_ends_init(&ends, f->e->net, environment->shaper);
+	*u = (struct gn_usage){ .t = f->t, .nodes = &f->e->nodes, .cancel = &f->e->cancel, .socket = -1 };
 	int r = map_memory(u, err);
 
 	if (r == 0)
@@ -120,8 +123,10 @@ int gn_usage_new(const struct gn_nodes *nodes, const struct gn_network *net,
 	return 0;
 }
 
-void gn_usage_free(struct gn_usage *u)
+static void detach(struct gn_feature *f)
 {
+	struct gn_usage *u = f->state;
+
 	if (!u)
 		return;
 	gn_kill_and_reap(u->pid);
@@ -141,12 +146,12 @@ static void publish_pids(struct gn_usage *u)
 					      p->pid, memory_order_relaxed);
 }
 
-void gn_usage_begin(struct gn_usage *u, gn_time start)
+static void set_start(struct gn_feature *f)
 {
-	if (!u)
-		return;
+	struct gn_usage *u = f->state;
+
 	publish_pids(u);
-	u->memory->start = start;
+	u->memory->start = f->e->start;
 	call_sampler(u);
 }
 
@@ -209,30 +214,31 @@ static void store_rows(struct gn_usage *u, gn_time until, struct gn_store *store
 	}
 }
 
-void gn_usage_poll(struct gn_usage *u, gn_time next_fault, struct gn_store *store)
+static int poll_sampler(struct gn_feature *f, gn_time next_fault, struct gn_err *err GN_UNUSED)
 {
-	if (!u)
-		return;
+	struct gn_usage *u = f->state;
+
 	publish_pids(u);
 	if (atomic_exchange(&u->memory->next_fault, next_fault) != next_fault)
 		call_sampler(u);
-	store_rows(u, GN_MIN(gn_now() + STORE_BUDGET, next_fault), store);
+	store_rows(u, GN_MIN(gn_now() + STORE_BUDGET, next_fault), f->e->store);
+	return 0;
 }
 
-void gn_usage_end(struct gn_usage *u, gn_time end)
+static void request_last_sample(struct gn_feature *f, bool has_failed GN_UNUSED)
 {
-	if (!u)
-		return;
+	struct gn_usage *u = f->state;
+
 	publish_pids(u);
-	u->memory->end = end;
+	u->memory->end = f->e->ended;
 	call_sampler(u);
 }
 
 /* After an interrupt, any time spent blocking here would be taken from the nodes' time to exit. */
-void gn_usage_await_last_sample(struct gn_usage *u)
+static void await_last_sample(struct gn_feature *f)
 {
-	if (u)
-		await_stage(u, GN_SAMPLER_SAMPLED, 0);
+	if (f->e->ended)
+		await_stage(f->state, GN_SAMPLER_SAMPLED, 0);
 }
 
 /* The sampler may have written any bytes, and may still be writing. */
@@ -263,10 +269,10 @@ static void await_last_row(struct gn_usage *u)
 			u->socket < 0 ? "died or did not respond" : "was interrupted");
 }
 
-void gn_usage_write(struct gn_usage *u, struct gn_store *store)
+static int write_rows(struct gn_feature *f, struct gn_err *err GN_UNUSED)
 {
-	if (!u)
-		return;
+	struct gn_usage *u = f->state;
+	struct gn_store *store = f->e->store;
 	struct gn_sampler_memory *m = u->memory;
 
 	store_rows(u, GN_NEVER, store);
@@ -291,9 +297,18 @@ void gn_usage_write(struct gn_usage *u, struct gn_store *store)
 	if (u->t->n_checks && (m->missed || *u->warning.text || *m->traffic_warning.text))
 		gn_store_gap(store, (struct gn_gap){ GN_GAP_UNRECORDED_TRAFFIC, GN_GAP_UNTIMED, GN_NONE,
 						     .subject = "the record of the traffic" });
+	if (u->socket < 0 && *u->warning.text)
+		gn_emulation_warn(f->e, u->warning.text);
+	return 0;
 }
 
-const char *gn_usage_failure(const struct gn_usage *u)
-{
-	return u && u->socket < 0 && *u->warning.text ? u->warning.text : NULL;
-}
+const struct gn_feature_type gn_feature_usage = {
+	.is_used = is_used,
+	.on_wired = start_sampler,
+	.set_start = set_start,
+	.poll = poll_sampler,
+	.end = request_last_sample,
+	.stop = await_last_sample,
+	.write = write_rows,
+	.detach = detach,
+};

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "live/features/ports/ports.h"
+#include "live/features/ports/forwarder.h"
 #include "util/spawn.h"
 
 struct fixture {

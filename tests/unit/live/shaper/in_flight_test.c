@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "live/features/capture/in_flight.c"
+#include "live/shaper/in_flight.c"
 
 static const struct gn_node nodes[] = { { .name = "a" }, { .name = "b" } };
 static struct gn_shape shapes[2];

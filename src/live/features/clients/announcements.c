@@ -5,8 +5,6 @@
 
 #include "live/features/clients/clients.h"
 #include "live/collector/states.h"
-#include "live/phases/emulation.h"
-#include "live/features/clients/process/client.h"
 #include "store/gaps.h"
 
 /* The last announcement to a client, and the payload of GN_MESSAGE_TARGETS. */
@@ -16,10 +14,11 @@ struct gn_announced_targets {
 	struct gn_target_set in_state;
 };
 
-static void announce(struct emulation *e, uint32_t client)
+static void announce(struct gn_clients *clients, uint32_t client)
 {
+	const struct emulation *e = clients->e;
 	const struct gn_client_plan *c = &e->t->clients[client];
-	struct gn_announced_targets *last = &e->targets[client],
+	struct gn_announced_targets *last = &clients->announced[client],
 				    now = { .client = client, .changes = last->changes + 1 };
 
 	for (uint32_t i = 0; i < c->n_targets; i++)
@@ -31,43 +30,46 @@ static void announce(struct emulation *e, uint32_t client)
 	if (e->o->dispatcher)
 		gn_dispatcher_send(e->o->dispatcher, GN_DISPATCH_ALL, GN_MESSAGE_TARGETS, &now, sizeof(now));
 	else
-		gn_clients_follow(e->clients, client, &now.in_state);
+		gn_clients_follow(clients, client, &now.in_state);
 }
 
-void gn_emulation_announce_targets(struct emulation *e)
+void gn_clients_announce_targets(struct gn_feature *f)
 {
+	struct gn_clients *clients = f->state;
+	const struct emulation *e = f->e;
+
 	for (uint32_t i = 0, n = 0; e->collector.states && i < e->t->n_clients; i++) {
 		if (!e->t->clients[i].state)
 			continue;
-		if (!e->targets)
-			e->targets = gn_alloc(e->t->n_clients, sizeof(*e->targets));
+		if (!clients->announced)
+			clients->announced = gn_alloc(e->t->n_clients, sizeof(*clients->announced));
 		if (!n++)
 			gn_live_states_refresh(e->collector.states);
-		announce(e, i);
+		announce(clients, i);
 	}
 }
 
-int gn_emulation_on_targets(void *emulation, uint32_t from GN_UNUSED, const struct gn_channel_message *m,
-			    struct gn_err *err GN_UNUSED)
+int gn_clients_on_targets(void *clients, uint32_t from GN_UNUSED, const struct gn_channel_message *m,
+			  struct gn_err *err GN_UNUSED)
 {
-	struct emulation *e = emulation;
 	struct gn_announced_targets now;
 
 	if (m->len != sizeof(now))
 		return -EBADMSG;
 	memcpy(&now, m->data, sizeof(now));
-	gn_clients_follow(e->clients, now.client, &now.in_state);
+	gn_clients_follow(clients, now.client, &now.in_state);
 	return 0;
 }
 
-void gn_emulation_record_unseen_targets(struct emulation *e)
+void gn_clients_record_unseen_targets(const struct gn_clients *clients)
 {
+	const struct emulation *e = clients->e;
 	struct gn_err text;
 
-	for (uint32_t i = 0; e->targets && i < e->t->n_clients; i++) {
+	for (uint32_t i = 0; clients->announced && i < e->t->n_clients; i++) {
 		const struct gn_client_plan *c = &e->t->clients[i];
 
-		if (!c->state || e->targets[i].changes)
+		if (!c->state || clients->announced[i].changes)
 			continue;
 		GN_CLEANUP(gn_free_p) char *subject = gn_format("no target of the client %s", c->name);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/features/capture/in_flight.h"
+#include "live/shaper/in_flight.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Buffers captured packets until it is known whether each one arrived or was lost, and then writes them to
  * the capture file in the order in which they were sent. */
-#ifndef GN_LIVE_FEATURES_CAPTURE_IN_FLIGHT_H
-#define GN_LIVE_FEATURES_CAPTURE_IN_FLIGHT_H
+#ifndef GN_LIVE_SHAPER_IN_FLIGHT_H
+#define GN_LIVE_SHAPER_IN_FLIGHT_H
 
 #include "live/shaper/tap.h"
 #include "store/capture/capture.h"

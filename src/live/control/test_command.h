@@ -4,11 +4,10 @@
  * changes its namespaces, limits and priority. The guard adopts the command's orphans, and kills all of its
  * descendants when the command or the run's process has exited.
  */
-#ifndef GN_LIVE_ROLES_TEST_COMMAND_H
-#define GN_LIVE_ROLES_TEST_COMMAND_H
+#ifndef GN_LIVE_CONTROL_TEST_COMMAND_H
+#define GN_LIVE_CONTROL_TEST_COMMAND_H
 
 #include "live/node/enter.h"
-#include "topo/published_ports.h"
 #include "util/signals.h"
 
 struct gn_test_command {
@@ -27,10 +26,9 @@ struct gn_test_command {
 int gn_test_command_open(struct gn_test_command *c, struct gn_err *err);
 void gn_test_command_close(struct gn_test_command *c);
 
-/* Before the start, set a variable of the command, or those for the published @ports, which may be NULL. */
+/* Before the start, set a variable of the command. gn_variable_char() converts each character of @name. */
 void gn_test_command_export(const struct gn_test_command *c, const char *name, const char *value);
-void gn_test_command_export_ports(const struct gn_test_command *c, const struct gn_topology *t,
-				  const struct gn_published_ports *ports);
+char gn_variable_char(char c);
 
 /* Before the start, supply the descriptors of c->node, as in struct gn_enter. */
 void gn_test_command_set_node(const struct gn_test_command *c, int netns, int hosts);

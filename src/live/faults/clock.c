@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/faults/clock.h"
+
+#include "live/node/faults/clock/reach.h"
+#include "live/node/faults/clock/tracer.h"
+#include "live/node/faults/setup.h"
+#include "topo/clock_disk.h"
+#include "util/printable.h"
+#include "util/proc.h"
+
+/* The deadlines of timers on the wall clock are told from monotonic ones by their size. */
+#define STEPS_MAX (INT64_C(2 * 3650 * 24 * 3600) * (int64_t)GN_SEC)
+
+struct active {
+	uint32_t number;		  /* gn_action.fault */
+	struct gn_clock_disk_fault fault; /* .step includes what the fault's drift has added so far */
+};
+
+struct gn_node_clock {
+	struct gn_clock_disk_settings *settings;
+	struct active *faults; /* oldest first */
+	size_t n, cap;
+	gn_time changed; /* time of the last change of the clock */
+	bool has_drifted, has_stepped;
+};
+
+static struct gn_node_clock *clock_of(struct gn_live_faults *c, uint32_t node)
+{
+	if (!c->clocks)
+		c->clocks = gn_alloc(c->o.topology->n_nodes, sizeof(*c->clocks));
+	c->clocks[node].settings = settings_of(c, node);
+	return &c->clocks[node];
+}
+
+bool gn_clock_needs_library(const struct gn_node *n)
+{
+	return n->prepared & GN_PREPARED_CLOCK && !gn_clock_is_traced(n->prepared);
+}
+
+/* A node that is dead or still starting is checked later by its monitor. */
+int gn_clock_check_processes(const struct gn_nodes *nodes, uint32_t node, struct gn_err *err)
+{
+	const pid_t supervisor = gn_nodes_program(nodes, node)->pid;
+	char proc[48];
+	struct gn_err why;
+
+	snprintf(proc, sizeof(proc), "/proc/%d/root/proc", (int)supervisor);
+	if (!gn_has_own_proc(supervisor) ||
+	    gn_clock_reaches_processes(proc, !gn_clock_needs_library(&nodes->topology->nodes[node]), &why) !=
+		    -ENOTSUP)
+		return 0;
+	gn_make_printable(why.text);
+	return gn_fail(err, -EINVAL, "node %s: %s", nodes->topology->nodes[node].name, why.text);
+}
+
+/* `clock: normal` ends all faults. */
+static void update_faults(struct gn_node_clock *n, const struct gn_action *a)
+{
+	size_t kept = 0;
+
+	if (a->clock_disk && !a->ends) {
+		*GN_APPEND(n->faults, n->n, n->cap) =
+			(struct active){ .number = a->fault, .fault = *a->clock_disk };
+		return;
+	}
+	for (size_t i = 0; i < n->n; i++)
+		if (a->ends && n->faults[i].number != a->fault)
+			n->faults[kept++] = n->faults[i];
+	n->n = kept;
+}
+
+/* Return the fault that determines the rate of the clocks, or NULL. */
+static struct gn_clock_disk_fault *drifting(const struct gn_node_clock *n)
+{
+	for (size_t i = n->n; i-- > 0;)
+		if (n->faults[i].fault.sets_drift)
+			return &n->faults[i].fault;
+	return NULL;
+}
+
+static int64_t wall_offset(const struct gn_node_clock *n)
+{
+	int64_t sum = 0;
+
+	for (size_t i = 0; i < n->n; i++)
+		sum += n->faults[i].fault.step;
+	return sum;
+}
+
+static int64_t read_ns(clockid_t id)
+{
+	struct timespec t = { 0 };
+
+	clock_gettime(id, &t);
+	return t.tv_sec * (int64_t)GN_SEC + t.tv_nsec;
+}
+
+/* The monotonic clocks keep what they have gained, so that they never jump. @shift is the offset of the
+ * node's time namespace, and @old_drift_ppm the drift until now. */
+static void publish_clocks(const struct gn_node_clock *n, gn_dur shift, int64_t old_drift_ppm)
+{
+	static const clockid_t walls[] = { CLOCK_REALTIME, CLOCK_TAI };
+	static const clockid_t monotonic[] = { CLOCK_MONOTONIC, CLOCK_MONOTONIC_RAW, CLOCK_BOOTTIME };
+	struct gn_clock_disk_settings *s = n->settings;
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(walls); i++) {
+		s->clocks[walls[i]].since = read_ns(walls[i]);
+		s->clocks[walls[i]].offset = wall_offset(n);
+	}
+	for (size_t i = 0; i < GN_ARRAY_LEN(monotonic); i++) {
+		struct gn_clock_error *e = &s->clocks[monotonic[i]];
+		const int64_t now = read_ns(monotonic[i]) + (int64_t)shift;
+
+		e->offset += gn_clock_gain(now - e->since, old_drift_ppm);
+		e->since = now;
+	}
+	s->drift_ppm = drifting(n) ? drifting(n)->drift_ppm : 0;
+	s->has_clock_fault = n->n > 0;
+}
+
+static void change_clock(struct gn_node_clock *n, const struct gn_action *a, gn_dur shift)
+{
+	struct gn_clock_disk_fault *before = drifting(n);
+	const int64_t drift_ppm = before ? before->drift_ppm : 0;
+
+	n->settings->sequence++;
+	const gn_time now = gn_now();
+
+	if (before)
+		before->step += gn_clock_gain((int64_t)(now - n->changed), drift_ppm);
+	n->changed = now;
+	update_faults(n, a);
+	publish_clocks(n, shift, drift_ppm);
+	n->has_drifted |= n->settings->drift_ppm != 0;
+	n->settings->sequence++;
+}
+
+int gn_faults_check_clock(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			  struct gn_err *err)
+{
+	if (llabs(wall_offset(clock_of(c, node)) + a->clock_disk->step) > STEPS_MAX)
+		return gn_fail(err, -EINVAL,
+			       "node %s: the steps of its clock add up to more than 7300d; end some "
+			       "with \"for\" or \"clock: normal\"",
+			       c->o.topology->nodes[node].name);
+	return gn_clock_check_processes(c->o.nodes, node, err);
+}
+
+void gn_faults_change_clock(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, int64_t t)
+{
+	struct gn_node_clock *n = clock_of(c, node);
+
+	change_clock(n, a, c->o.topology->nodes[node].program->monotonic_offset);
+	if (n->has_stepped || llabs(wall_offset(n)) < (int64_t)GN_SEC)
+		return;
+	GN_CLEANUP(gn_free_p)
+	char *subject = gn_format("the clock step of %s", c->o.topology->nodes[node].name);
+
+	n->has_stepped = true;
+	gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_FILE_TIMES, t, node, .subject = subject });
+}
+
+void gn_faults_end_clocks(struct gn_live_faults *c)
+{
+	for (uint32_t v = 0; c->clocks && v < c->o.topology->n_nodes; v++)
+		if (c->clocks[v].has_drifted && c->clocks[v].settings->has_periodic_timer)
+			gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_PERIODIC_TIMER, GN_GAP_UNTIMED, v,
+								  .subject = c->o.topology->nodes[v].name });
+}
+
+void gn_faults_clocks_done(struct gn_live_faults *c)
+{
+	for (uint32_t v = 0; c->clocks && v < c->o.topology->n_nodes; v++)
+		free(c->clocks[v].faults);
+	free(c->clocks);
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+#include "live/features/features.h"
+
+#include "util/alloc.h"
+
+/* The row X(name) stands for gn_feature_name in the file or directory of that name. Each step visits the
+ * features in this order. */
+/* clang-format off */
+#define FEATURES(X) \
+	X(ports)	/* first, so that a busy port is reported before images are fetched */ \
+	X(clock)	\
+	X(disk)		\
+	X(intercept)	/* what clock and disk faults share */ \
+	X(containers)	/* after the disks and the settings, which containers mount */ \
+	X(usage)	\
+	X(clients)	\
+	X(capture)	/* after the preparation of the clients, which a capture omits */ \
+	X(services)	/* after the capture, which includes their first packets */
+/* clang-format on */
+
+#define DECLARE(name) extern const struct gn_feature_type gn_feature_##name;
+#define ADDRESS(name) &gn_feature_##name,
+FEATURES(DECLARE)
+
+struct gn_feature *gn_features_new(const struct gn_topology *t)
+{
+	static const struct gn_feature_type *const types[] = { FEATURES(ADDRESS) };
+	struct gn_feature *used = gn_alloc(GN_ARRAY_LEN(types) + 1, sizeof(*used));
+
+	for (size_t i = 0, n = 0; i < GN_ARRAY_LEN(types); i++)
+		if (types[i]->is_used(t))
+			used[n++] = (struct gn_feature){ .type = types[i], .t = t };
+	return used;
+}
+
+void gn_features_free_p(struct gn_feature **features)
+{
+	GN_FEATURES_UNDO(*features, close);
+	free(*features);
+}
