@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: MIT
 -- Wireshark dissector for gossipnet. It decodes gossip datagrams (the format is in gossipnet/protocol.h) and
--- shows whether each captured packet was lost, delayed or duplicated. See gossipnet(1) for how to load it.
+-- shows whether each captured packet was lost, delayed or duplicated. To load it, see gossipnet-nodes(5).
 
 local HEADER, DIGEST, RECORD, UPDATE, WORD = 20, 6, 16, 13, 8
 local HAS_DIGEST, TO_THE_END, HAS_OWN = 1, 2, 4
