@@ -51,7 +51,7 @@ $(LIB): $(OBJ) $(B)/objects
 # This file changes when the set of objects does, for example after an optional library was installed.
 $(B)/objects: force
 	$(Q)mkdir -p $(@D) && echo $(OBJ) | cmp -s - $@ || echo $(OBJ) >$@
-$(B)/src/remote/batch/self.o: $(B)/objects
+$(B)/src/remote/batch/upload.o: $(B)/objects
 
 $(B)/%.o: %.c Makefile mk/build.mk mk/libraries.mk | required-libraries
 	$(call say,CC,$<)

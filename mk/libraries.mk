@@ -46,7 +46,7 @@ PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 %/src/util/aead.o: PKG_CFLAGS += $(call loads,libsodium)
 %/src/util/aes_gcm.o: PKG_CFLAGS += $(call loads,libcrypto)
 %/src/remote/amqp/broker.o: PKG_CFLAGS += $(call loads,librabbitmq)
-%/src/remote/batch/self.o: PKG_CFLAGS += -DGN_FILES_LOADED='"$(foreach l,$(LOADED),$(call soname,$(l)))"'
+%/src/remote/batch/upload.o: PKG_CFLAGS += -DGN_FILES_LOADED='"$(foreach l,$(LOADED),$(call soname,$(l)))"'
 
 # The library and the vDSO that clock faults put into programs. They are embedded in the executable, and built
 # without sanitizers or the user's flags because they run in other programs. The digest keeps a compiler cache

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The commands for the agents of a network that spans several machines: `gossipnet agent` and `stack`. */
+/* The commands for the agents of a distributed run: `gossipnet agent` runs this machine's part, and
+ * `gossipnet stack` prints a stack file that starts the agents on Docker Swarm. */
 #include <string.h>
 
 #include "cmd/cmd.h"
@@ -9,8 +10,6 @@
 #include "remote/agent/handshake.h"
 #include "remote/agent/swarm.h"
 #include "topo/load/load.h"
-
-/* `gossipnet agent`: run this machine's part of a network that spans several machines. */
 
 int cmd_agent(const struct gn_options *o, int argc GN_UNUSED, char **argv GN_UNUSED, struct gn_err *err)
 {
@@ -33,8 +32,6 @@ int cmd_agent(const struct gn_options *o, int argc GN_UNUSED, char **argv GN_UNU
 	r = r ? r : gn_secret_read(o->secret_file, &ao.secret, err);
 	return r ? r : gn_agent_serve(&ao, err);
 }
-
-/* `gossipnet stack`: print a stack file with the agents that a topology needs on Docker Swarm. */
 
 int cmd_stack(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {

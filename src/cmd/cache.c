@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* The commands that maintain the files that runs leave behind: `gossipnet cache` and `reclaim`. */
-#include <fcntl.h>
+/* `gossipnet cache`: list or remove the cached simulation results and images, or add an image. */
 #include <string.h>
 
 #include "cmd/cmd.h"
 #include "image/cache.h"
 #include "image/image.h"
-#include "live/control/running.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/cache.h"
-#include "store/directory.h"
 #include "store/reader.h"
-#include "util/log.h"
-#include "util/walk.h"
-
-/* `gossipnet cache`: list or remove the cached simulation results and images, or add an image. */
 
 #define ROW	  "%-24s %20s %10s  %s\n"
 #define IMAGE_ROW "%-32s %12.12s %10s  %s\n"
@@ -26,11 +19,6 @@ static const char *format_time(char out[GN_NUMBER_MAX], gn_time t)
 
 	strftime(out, GN_NUMBER_MAX, "%Y-%m-%d %H:%M", localtime_r(&when, &tm));
 	return out;
-}
-
-static const char *plural(size_t n)
-{
-	return n == 1 ? "" : "s";
 }
 
 /* ---- simulation results ---- */
@@ -70,7 +58,7 @@ static int handle_results(const struct gn_options *o, bool clearing, struct gn_e
 		printf(ROW, "topology", "seed", "size", "last used");
 	for (size_t i = 0; !clearing && i < c.n; i++)
 		print_entry(&c.entries[i]);
-	printf("%s%zu result%s, %s of at most %s, in %s\n", clearing ? "removed " : "", c.n, plural(c.n),
+	printf("%s%zu result%s, %s of at most %s, in %s\n", clearing ? "removed " : "", c.n, gn_plural(c.n),
 	       GN_BYTES((double)c.bytes), GN_BYTES((double)c.limit), c.dir);
 	return 0;
 }
@@ -96,9 +84,9 @@ static int list_images(const struct gn_image_cache *c, struct gn_err *err)
 	const int r = gn_image_cache_list(c, print_image, &u, err);
 
 	if (!r)
-		printf("%zu image%s and %zu layer%s, %s of at most %s, in %s\n", u.images, plural(u.images),
-		       u.layers, plural(u.layers), GN_BYTES((double)u.bytes), GN_BYTES((double)c->limit),
-		       c->path);
+		printf("%zu image%s and %zu layer%s, %s of at most %s, in %s\n", u.images,
+		       gn_plural(u.images), u.layers, gn_plural(u.layers), GN_BYTES((double)u.bytes),
+		       GN_BYTES((double)c->limit), c->path);
 	return r;
 }
 
@@ -112,10 +100,10 @@ static int clear_images(const struct gn_options *o, const struct gn_image_cache 
 		return r;
 	const size_t removed = before.images - GN_MIN(before.images, after.images);
 
-	printf("removed %zu image%s, %s, in %s\n", removed, plural(removed),
+	printf("removed %zu image%s, %s, in %s\n", removed, gn_plural(removed),
 	       GN_BYTES((double)(before.bytes - GN_MIN(before.bytes, after.bytes))), c->path);
 	if (after.layers)
-		printf("kept %zu layer%s in use\n", after.layers, plural(after.layers));
+		printf("kept %zu layer%s in use\n", after.layers, gn_plural(after.layers));
 	return 0;
 }
 
@@ -173,62 +161,4 @@ int cmd_cache(const struct gn_options *o, int argc, char **argv, struct gn_err *
 	if (r || images.dir < 0)
 		return r;
 	return clearing ? clear_images(o, &images, err) : list_images(&images, err);
-}
-
-/* `gossipnet reclaim`: give the user the files that containers have left in the results of killed runs. */
-
-static bool has_file(const char *dir, const char *name)
-{
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, name);
-
-	return !access(path, F_OK);
-}
-
-/* Changing the owners under a running container would break it. */
-static int reclaim_result(const char *shown, const struct gn_running *runs, size_t n, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *path = realpath(shown, NULL);
-
-	if (!path)
-		return gn_fail(err, -errno, "%s: %m", shown);
-	for (size_t i = 0; i < n; i++)
-		if (!strcmp(runs[i].dir, path) || !strcmp(runs[i].phase, "busy"))
-			return gn_fail(err, -EBUSY,
-				       "%s: process %d %s still writing this result; try again later", shown,
-				       runs[i].pid, strcmp(runs[i].dir, path) ? "may be" : "is");
-	const int r = gn_result_dir_reclaim(path, err);
-	const struct gn_err why = *err;
-
-	gn_result_dir_chown(&(struct gn_result_dir){ .path = path });
-	return r ? gn_fail(err, r, "%s; run this command as the user who started the run", why.text) : 0;
-}
-
-int cmd_reclaim(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
-{
-	struct gn_running *runs;
-	size_t n_runs, found = 0, failed = 0;
-	const int r = gn_running_list(&runs, &n_runs, err);
-
-	if (r < 0)
-		return r;
-	GN_WALK (w, AT_FDCWD, argv[1], true) {
-		GN_CLEANUP(gn_free_p)
-		char *path = gn_format("%s%s", argv[1], w.path + (*w.path && gn_ends_with(argv[1], "/")));
-
-		if (!S_ISDIR(w.st.st_mode) || w.is_leaving || !has_file(path, "topology.yaml") ||
-		    !has_file(path, "log"))
-			continue;
-		found++;
-		if (reclaim_result(path, runs, n_runs, err) < 0) {
-			gn_log(GN_LOG_ERROR, "%s", err->text);
-			failed++;
-		}
-		w.skip = !has_file(path, "study.db");
-	}
-	gn_running_free(runs, n_runs);
-	if (!found)
-		return gn_fail(err, -EINVAL, "%s: no result is in or below this directory", argv[1]);
-	if (found > failed && o->verbosity >= 0)
-		printf("reclaimed %zu result%s\n", found - failed, plural(found - failed));
-	return failed > 0;
 }

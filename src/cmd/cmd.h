@@ -4,10 +4,8 @@
 #ifndef GN_CMD_CMD_H
 #define GN_CMD_CMD_H
 
-#include <stdbool.h>
-
-#include "remote/amqp/broker.h"
 #include "import/import.h"
+#include "remote/amqp/broker.h"
 #include "study/compare/costs.h"
 #include "util/err.h"
 
@@ -252,5 +250,20 @@ struct gn_engine_options gn_options_engine(const struct gn_options *o, const cha
 /* Put the image @text into the cache. If it is a file, @ret_absolute receives @text with an absolute path,
  * which the caller frees; @ret_absolute may be NULL. */
 int gn_cache_add_image(const char *text, bool prints_id, char **ret_absolute, struct gn_err *err);
+
+/* Return the table row of the subcommand @name, or NULL if there is no such subcommand. */
+const struct gn_command_row *gn_command_find(const char *name);
+
+/* Print the list of all subcommands to standard output. */
+void gn_print_help(void);
+
+/* Print the usage of the subcommand @c to standard output. */
+void gn_print_command_help(const struct gn_command_row *c);
+
+/* Print the bundled example files that the subcommand @c accepts, if any, to standard output. */
+void gn_print_examples(const struct gn_command_row *c);
+
+/* Report @word as an unknown command, and suggest the command that was probably meant. Return: -EINVAL. */
+int gn_fail_unknown_command(const char *word, struct gn_err *err);
 
 #endif

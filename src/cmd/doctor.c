@@ -3,7 +3,6 @@
 #include <gnu/libc-version.h>
 #include <sched.h>
 #include <sqlite3.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -15,12 +14,12 @@
 #include "live/net/daemons/daemon.h"
 #include "live/net/network.h"
 #include "live/node/exchange/exchange.h"
-#include "util/version.h"
 #include "live/uml/vm.h"
 #include "topo/load/load.h"
 #include "util/aead.h"
 #include "util/compat.h"
 #include "util/user_namespace.h"
+#include "util/version.h"
 
 /* Print whether a feature is available and what needs it. If it is not, add a line with the cause or
  * remedy. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "cmd/executor.h"
 
-#include <stdio.h>
-
 #include "live/node/container/container.h"
 
 static int load_cluster(const struct gn_options *o, const char *file, struct gn_hpc_cluster *c,

@@ -6,9 +6,9 @@
 #include "cmd/cmd.h"
 #include "import/miminet/miminet.h"
 #include "live/roles/start.h"
+#include "report/grades.h"
 #include "topo/load/examples.h"
 #include "topo/load/submission.h"
-#include "report/grades.h"
 
 enum { POINTS_LOST = 3 };
 

@@ -3,8 +3,6 @@
 #include <string.h>
 
 #include "cmd/executor.h"
-#include "config/scalar.h"
-#include "config/units.h"
 #include "hunt/output.h"
 #include "topo/hunt.h"
 #include "util/log.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* `gossipnet import`: convert a latency table or another tool's file to a topology file. */
-#include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"

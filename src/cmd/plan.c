@@ -2,7 +2,6 @@
 /*
  * The commands that help to write a topology without running it: `gossipnet validate`, `regions` and `plan`.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "cmd/cmd.h"
@@ -10,12 +9,12 @@
 #include "live/environment/environment.h"
 #include "proto/proto.h"
 #include "remote/agent/coordinator.h"
+#include "topo/cities.h"
 #include "topo/load/load.h"
 #include "topo/machines/placement.h"
-#include "topo/cities.h"
 #include "util/log.h"
 
-/* `gossipnet validate`: check a topology file, or print the JSON Schema of topology files. */
+/* ---- gossipnet validate ---- */
 
 static void print_last_count(uint32_t n, const char *noun)
 {
@@ -71,7 +70,7 @@ int cmd_validate(const struct gn_options *o, int argc, char **argv, struct gn_er
 	return 0;
 }
 
-/* `gossipnet regions`: list the cities between which delays can be estimated. */
+/* ---- gossipnet regions ---- */
 
 int cmd_regions(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char **argv GN_UNUSED,
 		struct gn_err *err GN_UNUSED)
@@ -85,7 +84,7 @@ int cmd_regions(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char *
 	return 0;
 }
 
-/* `gossipnet plan`: print the network and schedule that a topology file describes. */
+/* ---- gossipnet plan ---- */
 
 static bool uses_shaper(const struct gn_topology *t)
 {

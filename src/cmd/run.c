@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The commands that execute a topology, `gossipnet sim` and `run`, and the workloads of `gossipnet app`. */
+/* The commands that execute a topology: `gossipnet sim` in virtual time, and `gossipnet run` live. */
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"
@@ -13,9 +13,6 @@
 #include "ui/web_server/run_with_view.h"
 #include "util/save.h"
 #include "util/spawn.h"
-#include "workload/workload.h"
-
-/* `gossipnet sim`: simulate a topology in virtual time and store the result. */
 
 int cmd_sim(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
@@ -29,15 +26,6 @@ int cmd_sim(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct 
 
 	return r < 0 ? r : gn_simulated_run(&so, err);
 }
-
-/* `gossipnet app`: run a built-in workload (server, client or load generator) inside a node. */
-
-int cmd_app(const struct gn_options *o GN_UNUSED, int argc, char **argv, struct gn_err *err)
-{
-	return gn_app_run(argv + 1, argc - 1, err);
-}
-
-/* `gossipnet run`: build the emulated network, run it in real time, and store the result. */
 
 static int write_refusal(const void *message, FILE *out, struct gn_err *err GN_UNUSED)
 {

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* `gossipnet study`: run a parameter study locally, through a job queue or on an HPC cluster. */
-#include <stdio.h>
 #include <string.h>
 
 #include "cmd/executor.h"
-#include "store/directory.h"
-#include "util/signals.h"
-#include "topo/load/examples.h"
-#include "topo/load/load.h"
-#include "study/analysis/analysis.h"
-#include "study/plan.h"
-#include "study/execution/runner.h"
-#include "util/log.h"
 #include "report/report.h"
+#include "store/directory.h"
+#include "study/analysis/analysis.h"
+#include "study/execution/runner.h"
+#include "study/plan.h"
+#include "topo/load/examples.h"
+#include "util/log.h"
+#include "util/signals.h"
 
 struct study {
 	struct gn_signals signals;

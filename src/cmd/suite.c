@@ -9,9 +9,9 @@
 #include "config/units.h"
 #include "live/control/client.h"
 #include "live/control/entry.h"
+#include "metrics/derive.h"
 #include "metrics/metrics.h"
 #include "report/json.h"
-#include "metrics/derive.h"
 #include "util/printable.h"
 
 #define DEFAULT_TIMEOUT (60 * GN_SEC)

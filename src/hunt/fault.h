@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The faults that a hunt draws and shrinks, and their form as entries of `schedule:`. */
+/* The lists of faults that a hunt draws and shrinks. */
 #ifndef GN_HUNT_FAULT_H
 #define GN_HUNT_FAULT_H
 

@@ -73,6 +73,27 @@ static inline bool gn_hunter_has_waited(const struct gn_hunter *h, const struct 
 	return !h->o->subject->properties[property].is_eventual || o->extended == c->extension;
 }
 
+/* ---- search.c ---- */
+
+/* Draw the run that the search will count after @ahead others. */
+void gn_hunter_draw_run(struct gn_hunter *h, uint32_t ahead, struct gn_candidate *ret);
+
+/* Add the next run of the search to the coverage, and stop drawing a kind of fault that caused a refusal. */
+int gn_hunter_count_run(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
+			struct gn_err *err);
+
+uint32_t gn_hunter_runs_left(const struct gn_hunter *h);
+
+/* Wait for one run at a time, while the pool executes those that follow. */
+int gn_hunter_search_with_pool(struct gn_hunter *h, struct gn_err *err);
+
+/* Without a pool: execute the runs in batches, whose size adapts to the time that they take. */
+int gn_hunter_search_in_batches(struct gn_hunter *h, struct gn_err *err);
+
+/* ---- maximize.c ---- */
+
+int gn_hunter_maximize(struct gn_hunter *h, struct gn_err *err);
+
 /* ---- execute.c ---- */
 
 struct gn_hunter_runs {

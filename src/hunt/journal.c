@@ -212,12 +212,12 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 	const int r = step == SQLITE_ROW ? 1 : step == SQLITE_DONE ? 0 : db_fail(j, err);
 
 	if (r == 1) {
-		const char *reasons = (const char *)sqlite3_column_text(q, 6);
+		const char *reasons = gn_db_text(q, 6);
 
 		ret->status = (enum gn_trial_status)sqlite3_column_int(q, 1);
 		ret->held = (uint64_t)sqlite3_column_int64(q, 2);
 		ret->broken = (uint64_t)sqlite3_column_int64(q, 3);
-		ret->value = sqlite3_column_type(q, 4) == SQLITE_NULL ? NAN : sqlite3_column_double(q, 4);
+		ret->value = gn_db_is_null(q, 4) ? NAN : sqlite3_column_double(q, 4);
 		ret->censored = sqlite3_column_int(q, 5);
 		ret->extended = (gn_dur)sqlite3_column_int64(q, 10);
 		if (sqlite3_column_bytes(q, 11) == sizeof(ret->notes))

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/* The kinds of fault, and their text in a schedule. */
 #include "hunt/kinds.h"
 
 #include <ctype.h>

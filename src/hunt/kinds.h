@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of the kinds of fault. */
+/* The table of the kinds of fault, with their text in a schedule. */
 #ifndef GN_HUNT_KINDS_H
 #define GN_HUNT_KINDS_H
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The live trials in progress on this machine. They mostly wait, so the pool admits as many as the idle CPU
- * time, the memory and the disk allow, and fewer after invalid runs. Their outcomes go to the journal. */
+/*
+ * The live trials in progress on this machine. They mostly wait, so the pool admits as many as the idle
+ * CPU time, the memory and the disk allow, and fewer after invalid runs. Their outcomes go to the journal.
+ * Unlike a batch, the pool keeps the machine busy while the search waits for one slow run.
+ */
 #ifndef GN_HUNT_LIVE_POOL_H
 #define GN_HUNT_LIVE_POOL_H
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "live/roles/start.h"
+#include "report/format.h"
 #include "report/junit.h"
-#include "report/numbers.h"
 #include "store/judgment.h"
 #include "topo/hunt.h"
 #include "util/log.h"
@@ -17,11 +17,6 @@
 #include "util/version.h"
 
 enum { LINE_WIDTH = 100 };
-
-static const char *plural(uint64_t n)
-{
-	return n == 1 ? "" : "s";
-}
 
 static void print_safely(const char *text, FILE *out)
 {
@@ -134,10 +129,10 @@ static void print_finding(const struct gn_hunt_options *o, const struct gn_hunt_
 
 	fprintf(out, "run %u of %u ", f->run, r->coverage.runs);
 	print_claim(o->subject, f, out);
-	fprintf(out, " with %u fault%s", f->n_drawn, plural(f->n_drawn));
+	fprintf(out, " with %u fault%s", f->n_drawn, gn_plural(f->n_drawn));
 	if (f->shrink_runs)
 		fprintf(out, "; shrunk to %u in %u run%s", f->shrunk.faults.n, f->shrink_runs,
-			plural(f->shrink_runs));
+			gn_plural(f->shrink_runs));
 	fprintf(out, "%s\n%s", f->shrunk.faults.n ? ":" : "", faults);
 	if (!f->shrunk.faults.n && !f->is_unconfirmed)
 		fprintf(out,
@@ -228,7 +223,7 @@ static void print_images(const char *dir, const char *name, FILE *out)
 		return;
 	GN_EACH_ROW (q, db, "SELECT DISTINCT printf('Image: %s %s', image, image_id) FROM container",
 		     GN_NO_ARGS, r, NULL) {
-		print_safely((const char *)sqlite3_column_text(q, 0), out);
+		print_safely(gn_db_text(q, 0), out);
 		fputc('\n', out);
 	}
 }
@@ -425,14 +420,14 @@ static void print_coverage(const struct gn_hunt_options *o, const struct gn_hunt
 	if (c->overloads)
 		fprintf(out,
 			"not counted: %u failure%s that occurred only under the load of the other runs\n",
-			c->overloads, plural(c->overloads));
+			c->overloads, gn_plural(c->overloads));
 	if (c->uninvestigated)
 		fprintf(out, "the hunt ended before it had investigated %u failure%s\n", c->uninvestigated,
-			plural(c->uninvestigated));
+			gn_plural(c->uninvestigated));
 	if (c->invalid || c->refused)
 		fprintf(out,
 			"not counted: %u invalid run%s and %u that could not be executed\n  the last: %s\n",
-			c->invalid, plural(c->invalid), c->refused, c->last_unusable.reasons);
+			c->invalid, gn_plural(c->invalid), c->refused, c->last_unusable.reasons);
 }
 
 /* The findings come first, and then the unconfirmed failures. */
@@ -467,14 +462,14 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 	}
 	if (!o->subject->options.metric) {
 		fprintf(out, r->n_findings ? "%u finding%s" : "no finding", r->n_findings,
-			plural(r->n_findings));
+			gn_plural(r->n_findings));
 		if (r->n_unconfirmed)
 			fprintf(out, " and %u unconfirmed failure%s", r->n_unconfirmed,
-				plural(r->n_unconfirmed));
+				gn_plural(r->n_unconfirmed));
 		fputs(" in ", out);
 	}
 	fprintf(out, "%u %s run%s (%s)\n", c->runs, o->subject->options.live ? "live" : "simulated",
-		plural(c->runs), gn_duration(spent, (int64_t)r->spent));
+		gn_plural(c->runs), gn_duration(spent, (int64_t)r->spent));
 	print_properties(o->subject, c, out);
 	if (r->probe.limit && !r->probe.is_pending)
 		print_pace(o->space, &r->probe, out);
@@ -488,14 +483,12 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 		}
 }
 
-/* The summaries of a hunt that other programs read: junit.xml and hunt.json. */
+/* ---- junit.xml and hunt.json ---- */
 
 struct summary {
 	const struct gn_hunt_options *o;
 	const struct gn_hunt_result *r;
 };
-
-/* ---- JUnit ---- */
 
 #define CONCLUSIVE "the hunt is conclusive"
 
@@ -541,8 +534,6 @@ static int write_junit(const void *summary, FILE *out, struct gn_err *err GN_UNU
 	free(text.text);
 	return 0;
 }
-
-/* ---- JSON ---- */
 
 static json_t *finding_to_json(const struct gn_subject *s, const struct gn_finding *f)
 {

@@ -43,8 +43,12 @@ static bool has_states(const struct gn_space *s)
 	return false;
 }
 
-/* A power loss comes first: the others have to time out, and the victim has to restart. */
-enum gn_drawn_kind gn_probe_kind(const struct gn_space *s)
+/*
+ * Return the kind of fault with which the probe removes a node, or GN_DRAWN_KINDS if no allowed kind does
+ * so or if nothing would show a failover. A power loss comes first: the others have to time out, and the
+ * victim has to restart.
+ */
+static enum gn_drawn_kind probe_kind(const struct gn_space *s)
 {
 	static const enum gn_drawn_kind kinds[] = { GN_DRAWN_POWER_OFF, GN_DRAWN_PARTITION, GN_DRAWN_CUT,
 						    GN_DRAWN_PAUSE, GN_DRAWN_KILL };
@@ -172,7 +176,7 @@ static gn_dur await(struct probe *p, condition *is_met, gn_dur limit)
 /* Remove the node @victim, or bring the last one back for GN_NONE. */
 static void set_victim(struct probe *p, uint32_t victim)
 {
-	const struct gn_drawn_fault f = { gn_probe_kind(p->s), .duration = 2 * p->limit,
+	const struct gn_drawn_fault f = { probe_kind(p->s), .duration = 2 * p->limit,
 					  .targets = { 1, { victim } } };
 	GN_CLEANUP(gn_free_p) char *entry = victim == GN_NONE ? NULL : gn_fault_entry(p->s, &f);
 
@@ -223,7 +227,7 @@ static void try_victim(struct probe *p, uint32_t victim, bool is_leader, bool is
 
 static bool can_remove(const struct gn_space *s, gn_dur node)
 {
-	return node < s->topology->n_nodes && s->traits[node] & 1u << gn_probe_kind(s);
+	return node < s->topology->n_nodes && s->traits[node] & 1u << probe_kind(s);
 }
 
 /* A node that is not one of a group, such as a proxy, is tried only if there are no groups. */
@@ -277,7 +281,7 @@ int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, struct gn_
 						      : "no node became a leader");
 	ret->warm_up = first_service;
 	ret->start = (gn_dur)gn_run_meta_int(p.db, "ready_ns", 1) + first_service;
-	if (gn_probe_kind(s) != GN_DRAWN_KINDS && !await(&p, undisturbed, s->duration))
+	if (probe_kind(s) != GN_DRAWN_KINDS && !await(&p, undisturbed, s->duration))
 		measure_failover(&p, ret);
 	return p.error;
 }

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Measures how long a cluster needs to start, to fail over and to recover. The probe drives a run through its
- * control socket, as a test suite would, so each fault lasts just as long as the cluster needs. */
+/*
+ * Measures how long a cluster needs to start, to fail over and to recover. No schedule can say "until the
+ * cluster has failed over", so the probe drives a run through its control socket, which also reaches a run
+ * in the guest kernel.
+ */
 #ifndef GN_HUNT_PROBE_H
 #define GN_HUNT_PROBE_H
 
 #include "hunt/space.h"
-
-/* Return the kind of fault with which the probe removes a node, or GN_DRAWN_KINDS if no allowed kind does so
- * or if nothing would show a failover. */
-enum gn_drawn_kind gn_probe_kind(const struct gn_space *s);
 
 /* Return a duration for the run of a probe that waits at most @limit for a failover. */
 gn_dur gn_probe_duration(const struct gn_space *s, gn_dur limit);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Builds the search space of a hunt from its targets, kinds of fault and times, and tests whether faults lie
- * in it.
+ * Builds the search space of a hunt from its targets, kinds of fault and times, and tests whether faults
+ * lie in it. A kind applies to a target if the planner of the schedule accepts a sample entry, so its
+ * rules are not repeated here.
  */
 #include "hunt/space.h"
 
@@ -11,15 +12,11 @@
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/clock/tracer.h"
 #include "live/process/cgroups.h"
-#include "topo/clock_disk.h"
 #include "topo/client.h"
+#include "topo/clock_disk.h"
 #include "topo/hunt.h"
 #include "topo/load/load.h"
 #include "topo/states.h"
-#include "util/alloc.h"
-
-/* Finds the targets of a hunt, and the kinds of fault that apply to each. The planner of the schedule judges
- * a sample entry of each kind, so its rules are not repeated here. */
 
 #define ALL_KINDS ((1u << GN_DRAWN_KINDS) - 1)
 

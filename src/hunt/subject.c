@@ -13,7 +13,6 @@
 #include "topo/client.h"
 #include "topo/hunt.h"
 #include "topo/load/inputs.h"
-#include "topo/load/load.h"
 
 static const struct {
 	enum gn_default_property bit;
@@ -104,7 +103,6 @@ static bool bounds(const struct gn_topology *t, enum gn_metric_id metric)
 	return false;
 }
 
-/* Add @check to the @n checks of @tree. */
 static void add_check(struct gn_yaml_reader *r, struct gn_yaml *tree, uint32_t n, const char *check,
 		      const char *rest)
 {

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The topology that a hunt tests, its properties, and the topologies of its trials. */
+/*
+ * The topology that a hunt tests, its properties, and the topologies of its trials. A finding is an
+ * ordinary topology: the default properties about recovery are ordinary checks, and each trial loads the
+ * text that its finding would contain.
+ */
 #ifndef GN_HUNT_SUBJECT_H
 #define GN_HUNT_SUBJECT_H
 

@@ -3,7 +3,6 @@
  * come from the file at first, and a live hunt then fits them to the measured pace of the cluster. */
 #include "hunt/kinds.h"
 #include "topo/client.h"
-#include "topo/command.h"
 #include "topo/hunt.h"
 
 #define LIVE_DURATION_MAX (3600 * GN_SEC)

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Loads a trial, passes it to the simulator or to a live run, and collects its outcome. The outcome includes
- * the metric that the hunt maximizes.
- */
 #include "hunt/trial.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -15,8 +10,8 @@
 #include "hunt/watch.h"
 #include "live/checks/bounds.h"
 #include "live/roles/start.h"
-#include "sim/simulated_run.h"
 #include "metrics/derive.h"
+#include "sim/simulated_run.h"
 #include "store/gaps.h"
 #include "store/node_data.h"
 #include "store/tree.h"
@@ -117,7 +112,7 @@ static int metric_of_result(const struct gn_subject *s, const struct gn_topology
 	return r;
 }
 
-/* Executes a live trial and judges it from its run.db. */
+/* ---- live trials, which are judged from their run.db ---- */
 
 /* A crash makes the verdict invalid through the measure nodes_lost, but is a finding. */
 static const char invalid_measure[] = "SELECT 1, (SELECT value FROM meta WHERE key = 'verdict_reason')"
@@ -156,8 +151,7 @@ static int ask(sqlite3 *db, const char *sql, struct gn_row args, enum gn_check_o
 	if (step != SQLITE_ROW)
 		return r ? r : gn_run_end(db, step, err);
 	*ret = sqlite3_column_int(q, 0) ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED;
-	return gn_fail(why, 0, "%s",
-		       sqlite3_column_bytes(q, 1) ? (const char *)sqlite3_column_text(q, 1) : "");
+	return gn_fail(why, 0, "%s", sqlite3_column_bytes(q, 1) ? gn_db_text(q, 1) : "");
 }
 
 /* Return whether @property can fail only through wrong data, which load does not cause. A read-back proves
@@ -319,8 +313,35 @@ static int trial_emulate(struct gn_watch *w, struct gn_trial_outcome *ret, struc
 	return judge_result(&(struct evidence){ .s = w->subject, .t = w->topology, .db = db }, w, ret, err);
 }
 
-/* Executes a simulated trial. A built-in protocol runs in this process. A plugin runs in a child with limits
- * on CPU time and memory, which also keeps its static variables from reaching the next trial. */
+enum { NODE_DATA_MAX = 16 << 20 }; /* more is too large for a bug report */
+
+static int emulate(const struct gn_subject *s, struct gn_trial trial, const char *dir,
+		   struct gn_trial_outcome *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	GN_CLEANUP(gn_watch_done)
+	struct gn_watch w = {
+		s, NULL, dir, trial.duration, trial.decisive, trial.probe, .notes_executables = trial.keep
+	};
+	int r = trial.probe ? gn_space_new(s->topology, true, &w.space, err) : 0;
+
+	if (w.space)
+		trial.duration = gn_probe_duration(w.space, trial.probe);
+	if (trial.extension && gn_run_in_child(check_machine, s, err))
+		trial.extension = 0; /* a run in the guest kernel cannot be ended early */
+	r = r ? r : gn_trial_load(s, &trial, &t, err);
+	if (r)
+		return r == -EINVAL ? trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
+	w.topology = t;
+	r = trial_emulate(&w, ret, err);
+	if (r || !trial.keep)
+		return r;
+	if (gn_node_data_size(dir) >= NODE_DATA_MAX)
+		gn_node_data_remove(dir);
+	return gn_trial_is_notable(&trial, ret) ? gn_watch_save_digests(&w, err) : 0;
+}
+
+/* ---- simulated trials ---- */
 
 /* A plugin hangs if it needs more than cpu_limit() for one of this many equal parts of the run. */
 enum { PARTS = 100 };
@@ -337,8 +358,6 @@ struct simulated_trial {
 	struct gn_err why;
 	struct gn_trial_outcome outcome;
 };
-
-/* ---- limits ---- */
 
 /* Return the number of bytes that the members hold if each has every event. */
 static double event_bytes(const struct gn_topology *t)
@@ -396,8 +415,6 @@ static void limit_resources(const struct gn_topology *t)
 	if (statm)
 		fclose(statm);
 }
-
-/* ---- execution ---- */
 
 static int simulate(struct simulated_trial *j)
 {
@@ -526,34 +543,6 @@ static int trial_simulate(const struct gn_subject *s, const struct gn_trial *tri
 		r = run_in_child(&j, trial->keep);
 	}
 	return r && r != -EPROTO ? gn_fail(err, r, "%s", j.why.text) : 0;
-}
-
-enum { NODE_DATA_MAX = 16 << 20 }; /* more is too large for a bug report */
-
-static int emulate(const struct gn_subject *s, struct gn_trial trial, const char *dir,
-		   struct gn_trial_outcome *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	GN_CLEANUP(gn_watch_done)
-	struct gn_watch w = {
-		s, NULL, dir, trial.duration, trial.decisive, trial.probe, .notes_executables = trial.keep
-	};
-	int r = trial.probe ? gn_space_new(s->topology, true, &w.space, err) : 0;
-
-	if (w.space)
-		trial.duration = gn_probe_duration(w.space, trial.probe);
-	if (trial.extension && gn_run_in_child(check_machine, s, err))
-		trial.extension = 0; /* a run in the guest kernel cannot be ended early */
-	r = r ? r : gn_trial_load(s, &trial, &t, err);
-	if (r)
-		return r == -EINVAL ? trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
-	w.topology = t;
-	r = trial_emulate(&w, ret, err);
-	if (r || !trial.keep)
-		return r;
-	if (gn_node_data_size(dir) >= NODE_DATA_MAX)
-		gn_node_data_remove(dir);
-	return gn_trial_is_notable(&trial, ret) ? gn_watch_save_digests(&w, err) : 0;
 }
 
 int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const char *scratch,

@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes a trial of a hunt and judges its properties. */
+/*
+ * Executes a trial of a hunt, simulated or live, and judges its properties and the metric to maximize.
+ *
+ * Each simulation of a plugin has its own process, with limits on CPU time and memory. That costs speed,
+ * but a crash becomes a finding, and neither static variables nor corrupted memory reach the next trial.
+ */
 #ifndef GN_HUNT_TRIAL_H
 #define GN_HUNT_TRIAL_H
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 #include "util/printable.h"
 
 /* An opening is futile after this many valid runs without effect. An election can take long by chance. */

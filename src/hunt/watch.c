@@ -78,9 +78,8 @@ static const char pretend_end[] =
 /* Open the result as it would be if the run ended now. The caller closes *@ret even after a failure. */
 static int open_snapshot(const struct gn_watch *w, sqlite3 **ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", w->dir);
 	const int64_t now = (int64_t)(gn_now() - w->control->start);
-	int r = gn_run_open(path, ret, err);
+	int r = gn_result_open(w->dir, ret, err);
 
 	/* In a transaction, all queries see the same rows. */
 	r = r ? r : gn_db_execute(*ret, "BEGIN", GN_NO_ARGS, err);

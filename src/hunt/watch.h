@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes the live run of a trial, and watches it: ends the run once its outcome is decided, and notes which
- * executables it uses. */
+/*
+ * Executes the live run of a trial, and watches it: ends the run once its outcome is decided, and notes
+ * which executables it uses. The run itself waits for a late recovery, because a second, longer run could
+ * pass by chance, and a rare hang would then look like a slow recovery.
+ */
 #ifndef GN_HUNT_WATCH_H
 #define GN_HUNT_WATCH_H
 

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "report/format.h"
 #include "store/reader.h"
 #include "topo/topology.h"
-#include "report/numbers.h"
 #include "util/printable.h"
 
 enum { TEXT_COLUMNS = 72, REASON_COLUMNS = 160, MAX_FAILURES_SHOWN = 10 };

@@ -4,7 +4,6 @@
 #define GN_REPORT_COMMANDS_H
 
 #include <sqlite3.h>
-#include <stdio.h>
 
 #include "util/err.h"
 

@@ -2,7 +2,7 @@
 #include "report/explain.h"
 
 #include "metrics/derive.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "util/save.h"
 
 enum { PROSE_COLUMNS = 110, ENTRY_COLUMNS = 130, NAME_COLUMNS = 24, TEXT_MAX = 2000 };

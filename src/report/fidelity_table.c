@@ -3,9 +3,9 @@
  * file. */
 #include <string.h>
 
-#include "store/reader.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "report/report.h"
+#include "store/reader.h"
 
 /* Format a column for display; NULL becomes "-". */
 static const char *format_value(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column, const char *unit)

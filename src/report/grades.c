@@ -4,7 +4,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/judgment.h"
 #include "util/printable.h"
 

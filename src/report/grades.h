@@ -6,9 +6,9 @@
 
 #include <sqlite3.h>
 
-#include "topo/check.h"
 #include "report/json.h"
 #include "report/junit.h"
+#include "topo/check.h"
 
 /* The score of a run: the outcome and points of each check (an assertion such as "h1 reaches h2"), and the
  * totals. Start with a zeroed struct and release it with gn_grades_done(), even after a failure. */

@@ -3,17 +3,22 @@
 #include "report/headline.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "metrics/derive.h"
 #include "report/commands.h"
+#include "report/format.h"
 #include "report/grades.h"
-#include "report/numbers.h"
+#include "report/median.h"
 #include "report/remarks.h"
 #include "store/actions.h"
 #include "store/reader.h"
-#include "metrics/derive.h"
-#include "util/printable.h"
+
+enum facts {
+	FACTS_ALARMS, /* lost writes, crashes, failed checks and the like, in any kind of run */
+	FACTS_OUTAGE, /* the longest outage */
+	FACTS_OTHERS, /* the remaining results of a service */
+};
 
 #define OF_CHECK "The check \""
 
@@ -118,15 +123,15 @@ static void sql_duration(sqlite3_context *context, int n GN_UNUSED, sqlite3_valu
 
 /* Call @visit for each sentence, which contains untrusted text. The derived tables must exist. @live: the run
  * is in progress. Return: the number of sentences, or -Exxx. */
-static int visit_facts(sqlite3 *db, enum gn_facts which, bool live,
+static int visit_facts(sqlite3 *db, enum facts which, bool live,
 		       void (*visit)(void *context, const char *text), void *context, struct gn_err *err)
 {
 	static const struct {
 		const char *const *sql;
 		size_t n;
-	} lists[] = { [GN_FACTS_ALARMS] = { alarms, GN_ARRAY_LEN(alarms) },
-		      [GN_FACTS_OUTAGE] = { outages, GN_ARRAY_LEN(outages) },
-		      [GN_FACTS_OTHERS] = { others, GN_ARRAY_LEN(others) } };
+	} lists[] = { [FACTS_ALARMS] = { alarms, GN_ARRAY_LEN(alarms) },
+		      [FACTS_OUTAGE] = { outages, GN_ARRAY_LEN(outages) },
+		      [FACTS_OTHERS] = { others, GN_ARRAY_LEN(others) } };
 	int n = 0, r = 0;
 
 	if (sqlite3_create_function(db, "duration", 1, SQLITE_UTF8, NULL, sql_duration, NULL, NULL))
@@ -168,9 +173,9 @@ int gn_worst_fact_print(sqlite3 *db, FILE *f, struct gn_err *err)
 	int r = gn_run_derive_missing(db, err);
 
 	if (!r)
-		r = visit_facts(db, GN_FACTS_ALARMS, false, keep_first, &worst, err);
+		r = visit_facts(db, FACTS_ALARMS, false, keep_first, &worst, err);
 	if (!r)
-		r = visit_facts(db, GN_FACTS_OUTAGE, false, keep_first, &worst, err);
+		r = visit_facts(db, FACTS_OUTAGE, false, keep_first, &worst, err);
 	GN_CLEANUP(gn_free_p) char *shown = worst ? gn_printable(worst, COLUMNS) : NULL;
 
 	if (shown)
@@ -237,12 +242,12 @@ static void verdict(sqlite3 *db, bool has_commands, struct gn_json *j)
 					  : "Valid: the network behaved as the topology file specifies."));
 }
 
-/* Two latencies for each event or outage: until some of the nodes noticed it, and until all did. */
+/* Two latencies for each event or absence: until some of the nodes noticed it, and until all did. */
 struct times {
 	int64_t *some, *all; /* INT64_MAX: never */
 	size_t n, cap, cap_all;
 	int64_t nodes;	  /* number of nodes that could notice it */
-	int64_t complete; /* number of events or outages that all nodes noticed */
+	int64_t complete; /* number of events or absences that all nodes noticed */
 };
 
 static void times_done(struct times *t)
@@ -416,12 +421,12 @@ int gn_headline_write(sqlite3 *db, bool live, bool has_proof, struct gn_json *j,
 
 	if (stopped)
 		ending(db, live, j);
-	const int n_alarms = visit_facts(db, GN_FACTS_ALARMS, live, add_fact, j, err);
+	const int n_alarms = visit_facts(db, FACTS_ALARMS, live, add_fact, j, err);
 	int r = GN_MIN(n_alarms, 0);
 
 	if (is_service && !stopped)
 		ending(db, live, j);
-	for (int which = GN_FACTS_OUTAGE; is_service && !r && which <= GN_FACTS_OTHERS; which++) {
+	for (int which = FACTS_OUTAGE; is_service && !r && which <= FACTS_OTHERS; which++) {
 		const int n = visit_facts(db, which, live, add_fact, j, err);
 
 		r = GN_MIN(n, 0);

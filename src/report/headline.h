@@ -1,25 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The sentences that summarize a run: the headline of the HTML report, and the opening of the terminal
- * summary.
- */
+/* The sentences that open the HTML report and the terminal summary of a run, the worst fact first. */
 #ifndef GN_REPORT_HEADLINE_H
 #define GN_REPORT_HEADLINE_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
-#include <stdio.h>
 
 #include "report/json.h"
 #include "util/err.h"
-
-/* The sentences that open the summary and the HTML report of a run, the worst fact first. */
-
-enum gn_facts {
-	GN_FACTS_ALARMS, /* lost writes, crashes, failed checks and the like, in any kind of run */
-	GN_FACTS_OUTAGE, /* the longest outage */
-	GN_FACTS_OTHERS, /* the remaining results of a service */
-};
 
 /* Print the first alarm or else the longest outage as one line, if there is any. Return: 0 or -Exxx. */
 int gn_worst_fact_print(sqlite3 *db, FILE *f, struct gn_err *err);

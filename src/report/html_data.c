@@ -2,10 +2,10 @@
 #include "report/html_data.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "config/verbs.h"
+#include "metrics/derive.h"
 #include "report/explain.h"
 #include "report/headline.h"
 #include "report/html_timeline.h"
@@ -16,7 +16,6 @@
 #include "store/actions.h"
 #include "store/messages.h"
 #include "store/reader.h"
-#include "metrics/derive.h"
 #include "util/arena.h"
 #include "util/text.h"
 
@@ -45,7 +44,7 @@ static const char make_events[] =
 	"  FROM event AS e LEFT JOIN spread AS s ON s.event = e.id"
 	"  WINDOW slowest AS (ORDER BY t100_ns IS NOT NULL, t100_ns DESC, e.id);";
 
-/* The members whose beliefs are included; those with an outage or a false alarm take precedence. */
+/* The members whose beliefs are included; those with an absence or a false alarm take precedence. */
 #define SUBJECTS                                                                                           \
 	"(SELECT subject FROM (SELECT subject, sum(count(*)) OVER (ORDER BY"                               \
 	"   subject NOT IN (SELECT node FROM detection WHERE node IS NOT NULL),"                           \

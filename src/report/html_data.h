@@ -4,8 +4,6 @@
 #define GN_REPORT_HTML_DATA_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
-#include <stdio.h>
 
 #include "util/err.h"
 

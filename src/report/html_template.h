@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The embedded template of the HTML report, used both for report.html and by `gossipnet view`. Its sources
- * are in src/report/web. */
+/* The web application of src/report/web, which is embedded in the executable and loads nothing from the
+ * Internet. In report.html its data is inline; under `gossipnet view` it polls the server for new rows. */
 #ifndef GN_REPORT_HTML_TEMPLATE_H
 #define GN_REPORT_HTML_TEMPLATE_H
-
-#include <stdio.h>
 
 #include "util/err.h"
 

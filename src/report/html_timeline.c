@@ -4,9 +4,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "report/json.h"
-#include "store/reader.h"
 #include "metrics/derive.h"
+#include "store/reader.h"
 
 /* A bucket is 100 ms wide times a power of two. A run in progress starts with wider buckets, because the
  * browser keeps the rows of all responses. */

@@ -8,8 +8,8 @@
 
 #include <sqlite3.h>
 
-#include "report/history.h"
 #include "report/json.h"
+#include "report/past.h"
 #include "util/err.h"
 
 /* The rows of a growing table that one response covers: those with row IDs in (@after, @until]. */

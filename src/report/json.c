@@ -5,10 +5,9 @@
 #include <math.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/reader.h"
 #include "util/utf8.h"
-#include "util/util.h"
 
 /* Write one character of a JSON string, escaped if necessary. An @n of 0 means invalid UTF-8. */
 static void put_character(FILE *f, const char *at, size_t n, uint32_t c)
@@ -182,4 +181,12 @@ int gn_json_select(struct gn_json *j, const char *key, sqlite3 *db, const char *
 int gn_json_query(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_err *err)
 {
 	return gn_json_select(j, key, db, query, GN_NO_ARGS, err);
+}
+
+void gn_json_row_object(struct gn_json *j, sqlite3_stmt *q)
+{
+	gn_json_open(j, NULL, '{');
+	for (int i = 0; i < sqlite3_column_count(q); i++)
+		gn_json_column(j, sqlite3_column_name(q, i), q, i);
+	gn_json_close(j, '}');
 }

@@ -7,9 +7,6 @@
 #define GN_REPORT_JSON_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <stdio.h>
 
 #include "store/row.h"
 #include "util/err.h"
@@ -49,5 +46,8 @@ int gn_json_select(struct gn_json *j, const char *key, sqlite3 *db, const char *
 
 /* Like gn_json_select(), for a query without parameters. */
 int gn_json_query(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_err *err);
+
+/* Write the current row of @q as an object with a member for each column. */
+void gn_json_row_object(struct gn_json *j, sqlite3_stmt *q);
 
 #endif

@@ -3,8 +3,6 @@
 #ifndef GN_REPORT_JUNIT_H
 #define GN_REPORT_JUNIT_H
 
-#include <stdio.h>
-
 #include "util/time.h"
 #include "util/util.h"
 

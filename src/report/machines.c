@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "report/machines.h"
 
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/reader.h"
 
 #define MACHINES_SHOWN "8"
@@ -20,12 +20,6 @@ static const char worst_machines[] =
 	" SELECT name, nodes, own, others, clock_error_ns, total - count(*) OVER () FROM"
 	" (SELECT * FROM ranked ORDER BY saturated NOTNULL, place, id LIMIT " MACHINES_SHOWN ") ORDER BY id";
 
-static const char *percent_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
-{
-	snprintf(out, GN_NUMBER_MAX, "%.1f %%", 100 * sqlite3_column_double(q, column));
-	return gn_db_is_null(q, column) ? "-" : out;
-}
-
 static void print_table(sqlite3 *db, FILE *f)
 {
 	static const char format[] = "%s%*s %5s %9s %12s %12s\n";
@@ -39,7 +33,7 @@ static void print_table(sqlite3 *db, FILE *f)
 			fprintf(f, format, "machine", NAME_COLUMNS - gn_text_columns("machine"), "", "nodes",
 				"CPU: run", "CPU: others", "clock error");
 		fprintf(f, format, name, NAME_COLUMNS - gn_text_columns(name), "", gn_db_text(q, 1),
-			percent_at(own, q, 2), percent_at(others, q, 3), GN_DURATION(gn_db_time(q, 4)));
+			gn_percent_at(own, q, 2), gn_percent_at(others, q, 3), GN_DURATION(gn_db_time(q, 4)));
 		omitted = sqlite3_column_int(q, 5);
 	}
 	if (omitted)

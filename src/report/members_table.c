@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* `gossipnet members`: prints the true state of each member at a given time, and the other members'
  * beliefs about it. */
-#include <stdlib.h>
 #include <string.h>
 
-#include "store/membership/belief_rows.h"
-#include "store/reader.h"
-#include "store/membership/replay.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "report/report.h"
+#include "store/membership/belief_rows.h"
+#include "store/membership/replay.h"
+#include "store/reader.h"
 
 enum {
 	BELIEFS = GN_LEFT + 2, /* the membership states, preceded by "unknown" */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "report/paths.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "report/format.h"
 #include "store/reader.h"
-#include "report/numbers.h"
 
 /* A fault is reported for a hop only if it lasted at least 1/FAULT_THRESHOLD_DIVISOR of the hop's time. */
 #define FAULT_THRESHOLD_DIVISOR 10

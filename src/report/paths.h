@@ -4,8 +4,8 @@
 #ifndef GN_REPORT_PATHS_H
 #define GN_REPORT_PATHS_H
 
-#include "report/history.h"
 #include "report/json.h"
+#include "report/past.h"
 
 /*
  * Write the JSON array `paths` of the HTML report, which lists the node-to-node hops by which the slowest

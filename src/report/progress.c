@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "util/log.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "report/report.h"
+#include "util/log.h"
 
 #define PLAIN_INTERVAL (5 * GN_SEC)
 #define DEFAULT_WIDTH  80

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "report/remarks.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
+#include "report/median.h"
 #include "store/gaps.h"
 #include "store/reader.h"
 #include "util/printable.h"
-#include "util/util.h"
 
 /* Return the median of the times that @query selects, in which NULL means never; -1 if there are none. */
 static int64_t median_of(sqlite3 *db, const char *query, size_t *ret_n)

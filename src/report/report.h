@@ -5,8 +5,6 @@
 #define GN_REPORT_REPORT_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
-#include <stdio.h>
 
 #include "store/directory.h"
 #include "util/err.h"
@@ -63,17 +61,17 @@ int gn_result_show(const struct gn_result_dir *f, const struct gn_result_options
 
 /*
  * Print the failure detection part of a run's summary: how long the nodes took to detect each of up to ten
- * outages, how often they wrongly reported a failure, and which running nodes are not considered alive by
+ * absences, how often they wrongly reported a failure, and which running nodes are not considered alive by
  * all others. Print nothing if the run has no failure detection records.
  */
-int gn_outages_print(sqlite3 *db, FILE *f, struct gn_err *err);
+int gn_detection_print(sqlite3 *db, FILE *f, struct gn_err *err);
 
 /*
- * Describe an outage that began at the time @t (ns), such as "n7 killed at 5.000 s". @what is the kind of
- * outage as stored in the database table "detection". @node is the affected node's name, or NULL for a
+ * Describe an absence that began at the time @t (ns), such as "n7 killed at 5.000 s". @what is the kind of
+ * absence as stored in the database table "detection". @node is the affected node's name, or NULL for a
  * network partition. The caller frees the result.
  */
-char *gn_outage_text(const char *what, const char *node, int64_t t);
+char *gn_absence_text(const char *what, const char *node, int64_t t);
 
 struct gn_members_options {
 	gn_time at;	/* ns since the start of the run; GN_NEVER: the end of the run, or the latest state */

@@ -2,11 +2,10 @@
 #include "report/service.h"
 
 #include <inttypes.h>
-#include <string.h>
 
-#include "report/numbers.h"
 #include "metrics/derive.h"
 #include "metrics/metrics.h"
+#include "report/format.h"
 
 enum { FAULT_ROWS = 40, LIST_ROWS = 5, TITLE_COLUMNS = 48, NAME_COLUMNS = 32, TEXT_COLUMNS = 160 };
 

@@ -4,7 +4,6 @@
 #define GN_REPORT_SERVICE_H
 
 #include <sqlite3.h>
-#include <stdio.h>
 
 #include "history/check.h"
 #include "util/err.h"

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "report/settings.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "report/format.h"
 #include "store/reader.h"
 #include "util/text.h"
-#include "report/numbers.h"
 
 enum { LISTED = 3, VALUE_COLUMNS = 40 };
 

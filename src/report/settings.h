@@ -5,7 +5,6 @@
 #define GN_REPORT_SETTINGS_H
 
 #include <sqlite3.h>
-#include <stddef.h>
 
 #include "util/err.h"
 

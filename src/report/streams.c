@@ -2,13 +2,10 @@
 #include "report/streams.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
-#include "report/json.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/latency.h"
 #include "store/messages.h"
-#include "util/util.h"
 
 enum { HOPS_SHOWN = 12, HOP_PARTS = 3, NAME_COLUMNS = 24 };
 

@@ -1,25 +1,26 @@
 /* SPDX-License-Identifier: MIT */
-/* The summary that is printed at the end of a run. */
+/* The summary at the end of a run. It ends with the path of the HTML report, which it has written first. */
 #include <inttypes.h>
 #include <limits.h>
 #include <sqlite3.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "metrics/derive.h"
 #include "report/commands.h"
+#include "report/format.h"
 #include "report/grades.h"
 #include "report/headline.h"
+#include "report/html_template.h"
 #include "report/machines.h"
-#include "report/numbers.h"
+#include "report/median.h"
 #include "report/remarks.h"
 #include "report/report.h"
 #include "report/service.h"
 #include "report/streams.h"
 #include "store/messages.h"
 #include "store/reader.h"
-#include "metrics/derive.h"
+#include "util/log.h"
 
 enum { NARROWEST = 40 }; /* a narrower terminal breaks the lines itself */
 
@@ -30,12 +31,6 @@ enum { GROUPS_SHOWN = 8, SERVICES_SHOWN = 5, NAME_COLUMNS = 24 };
 static const char *bytes_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
 {
 	return gn_db_is_null(q, column) ? "-" : gn_bytes(out, sqlite3_column_double(q, column));
-}
-
-static const char *percent_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
-{
-	snprintf(out, GN_NUMBER_MAX, "%.1f %%", 100 * sqlite3_column_double(q, column));
-	return gn_db_is_null(q, column) ? "-" : out;
 }
 
 /* Routers without a process are left out, because their bytes repeat those of the hosts. */
@@ -61,7 +56,7 @@ static void print_groups(sqlite3 *db, FILE *f)
 			fprintf(f, format, NAME_COLUMNS, "resources per node", "nodes", "CPU", "peak memory",
 				"sent", "received");
 		fprintf(f, format, NAME_COLUMNS, GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS),
-			gn_db_text(q, 1), percent_at(a, q, 2), bytes_at(b, q, 3), bytes_at(c, q, 4),
+			gn_db_text(q, 1), gn_percent_at(a, q, 2), bytes_at(b, q, 3), bytes_at(c, q, 4),
 			bytes_at(d, q, 5));
 	}
 }
@@ -438,7 +433,7 @@ static int print_figures(sqlite3 *db, struct gn_spreads *t, FILE *f, struct gn_e
 		print_events(f, t);
 	print_messages(f, db, t);
 	gn_program_remarks_print(db, f);
-	int r = gn_outages_print(db, f, err);
+	int r = gn_detection_print(db, f, err);
 
 	if (!r)
 		r = gn_service_print(db, f, err);
@@ -504,4 +499,37 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 
 	gn_print_wrapped(rest, columns_of(f), f);
 	return 0;
+}
+
+/* Return: whether report.html exists afterwards. */
+static bool make_report(const struct gn_result_dir *f)
+{
+	GN_CLEANUP(gn_free_p) char *out = gn_format("%s/report.html", f->path);
+	struct gn_err report_err;
+
+	if (!access(out, F_OK)) /* restored from the cache */
+		return true;
+	const int r = gn_html_report_save(f->path, out, &report_err);
+
+	if (r)
+		gn_log(r == -ENOTSUP ? GN_LOG_DEBUG : GN_LOG_WARNING, "cannot write the HTML report: %s",
+		       report_err.text);
+	gn_result_dir_chown(f);
+	return !r;
+}
+
+int gn_result_show(const struct gn_result_dir *f, const struct gn_result_options *wanted, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", f->path);
+	const bool has_report = !wanted->no_report && make_report(f);
+
+	if (wanted->quiet)
+		return 0;
+	const int r = gn_summary_print(db, stdout, err);
+
+	if (!r && has_report)
+		printf("report: %s/report.html\n", f->shown);
+	if (!r)
+		printf("result: %s/run.db\n", f->shown);
+	return r;
 }

@@ -74,7 +74,6 @@ static int prepare(struct gn_study_database *d, const char *sql, sqlite3_stmt **
 	return sqlite3_prepare_v2(d->db, sql, -1, ret, NULL) == SQLITE_OK ? 0 : db_fail(d, err);
 }
 
-/* Insert one row with a prepared statement. */
 static int insert(struct gn_study_database *d, enum statement which, struct gn_row row, struct gn_err *err)
 {
 	sqlite3_stmt **s = &d->statements[which];
@@ -100,9 +99,7 @@ static int read_text(struct gn_study_database *d, const char *sql, struct gn_row
 
 	if (code != SQLITE_ROW && code != SQLITE_DONE)
 		return db_fail(d, err);
-	const char *text = code == SQLITE_ROW ? (const char *)sqlite3_column_text(s, 0) : NULL;
-
-	*ret = gn_strdup(text ? text : "");
+	*ret = gn_strdup(code == SQLITE_ROW ? gn_db_string(s, 0) : "");
 	return 0;
 }
 

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes one live run of a study in a child process and reads the outcome from its run.db. */
-#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <time.h>
 
 #include "live/node/container/container.h"
 #include "live/roles/start.h"
-#include "store/curves.h"
 #include "metrics/derive.h"
 #include "metrics/metrics.h"
+#include "store/curves.h"
 #include "store/tree.h"
 #include "study/outcome.h"
 #include "util/spawn.h"
@@ -116,12 +115,11 @@ static void convert_curves(const struct gn_curves *stored, uint32_t n_events, st
 int gn_study_measure_result(const struct gn_topology *t, const char *dir, struct gn_study_outcome *ret,
 			    struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", dir);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	GN_CLEANUP(gn_curves_done) struct gn_curves curves = { 0 };
 	struct gn_message_totals messages;
 	struct gn_totals totals;
-	int r = gn_run_open(path, &db, err);
+	int r = gn_result_open(dir, &db, err);
 
 	if (!r)
 		r = gn_totals_read(db, &totals, &messages, err);

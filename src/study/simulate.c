@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes one simulated run of a study and extracts its metrics. */
-#include <stdio.h>
 #include <time.h>
 
 #include "study/outcome.h"

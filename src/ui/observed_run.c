@@ -54,13 +54,12 @@ static bool is_running(struct gn_observed_run *l)
 
 int gn_observed_run_open(struct gn_observed_run *l, bool wait, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", l->directory);
 	GN_CLEANUP(gn_free_p) char *index = gn_format("%s/run.db-shm", l->directory);
 	struct stat st;
 	int r;
 
 	/* A run.db that is still being created cannot be opened yet. */
-	while ((r = gn_run_open(path, &l->db, err)) < 0 && wait && is_running(l))
+	while ((r = gn_result_open(l->directory, &l->db, err)) < 0 && wait && is_running(l))
 		nanosleep(&(struct timespec){ .tv_nsec = 50 * GN_MSEC }, NULL);
 	l->guest = stat(index, &st) == 0 && S_ISDIR(st.st_mode); /* see src/store/store.c */
 	return r;

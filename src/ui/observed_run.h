@@ -6,7 +6,6 @@
 
 #include <limits.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 
 #include "live/control/counts.h"
 

@@ -3,23 +3,18 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <poll.h>
-#include <signal.h>
-#include <stdbool.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <termios.h>
 #include <time.h>
 
 #include "live/control/client.h"
 #include "live/control/entry.h"
 #include "live/control/running.h"
 #include "report/commands.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/reader.h"
 #include "ui/observed_run.h"
+#include "ui/terminal.h"
 #include "util/time.h"
-#include "util/util.h"
 
 /* ---- the nodes and events of the running network, which are refreshed periodically ---- */
 
@@ -69,8 +64,6 @@ struct top_data {
 };
 
 enum { NAME_COLUMNS = 40, LABEL_COLUMNS = 60 };
-
-/* ---- nodes ---- */
 
 static int read_nodes(struct top_data *d, bool distributed, struct gn_err *err)
 {
@@ -294,131 +287,6 @@ static int top_data_refresh(struct top_data *d, struct gn_err *err)
 	return r;
 }
 
-/* ---- full-screen terminal mode with unbuffered keyboard input ---- */
-
-struct terminal {
-	struct termios before;
-	int width, height;
-};
-
-enum key {
-	KEY_NONE = -1, /* timeout, or the window was resized */
-	KEY_QUIT = -2, /* Ctrl-C, a termination signal or end of input */
-	KEY_ESCAPE = 27,
-	KEY_UP = 1000,
-	KEY_DOWN,
-	KEY_PAGE_UP,
-	KEY_PAGE_DOWN,
-};
-
-/* ENTER switches to the alternate screen, hides the cursor and disables line wrapping. LEAVE undoes that. */
-#define ENTER "\033[?1049h\033[?25l\033[?7l"
-#define LEAVE "\033[?7h\033[?25h\033[?1049l"
-
-enum { ESCAPE_MS = 30 }; /* timeout for the rest of an escape sequence on a slow connection */
-
-static volatile sig_atomic_t ended;
-
-static void on_signal(int signal)
-{
-	ended |= signal != SIGWINCH; /* SIGWINCH only interrupts poll() */
-}
-
-/* Test whether standard input and output are a terminal that supports cursor movement. */
-static bool terminal_is_interactive(void)
-{
-	const char *term = getenv("TERM");
-
-	return isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) && term && *term && strcmp(term, "dumb") != 0;
-}
-
-static void update_size(struct terminal *t)
-{
-	struct winsize w;
-	const bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &w) == 0 && w.ws_col && w.ws_row;
-
-	t->width = known ? w.ws_col : 80;
-	t->height = known ? w.ws_row : 24;
-}
-
-static void terminal_enter(struct terminal *t)
-{
-	static const int signals[] = { SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGWINCH };
-	const struct sigaction act = { .sa_handler = on_signal }; /* without SA_RESTART */
-	struct termios raw;
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(signals); i++)
-		sigaction(signals[i], &act, NULL);
-	tcgetattr(STDIN_FILENO, &t->before);
-	raw = t->before;
-	raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ISIG);
-	raw.c_iflag &= ~(tcflag_t)IXON;
-	raw.c_cc[VMIN] = 1;
-	raw.c_cc[VTIME] = 0;
-	tcsetattr(STDIN_FILENO, TCSAFLUSH, &raw);
-	fputs(ENTER, stdout);
-	update_size(t);
-}
-
-static void terminal_leave(struct terminal *t)
-{
-	fputs(LEAVE, stdout);
-	fflush(stdout);
-	tcsetattr(STDIN_FILENO, TCSAFLUSH, &t->before);
-}
-
-/* Handle Ctrl-Z: restore the terminal while this process is suspended. */
-static void suspend(struct terminal *t)
-{
-	terminal_leave(t);
-	raise(SIGSTOP);
-	terminal_enter(t);
-}
-
-/* Read the rest of an escape sequence, which special keys such as the arrows send. */
-static int read_escape_sequence(struct pollfd *p)
-{
-	static const struct {
-		const char *bytes;
-		int key;
-	} keys[] = { { "[A", KEY_UP },	 { "OA", KEY_UP },	 { "[B", KEY_DOWN },
-		     { "OB", KEY_DOWN }, { "[5~", KEY_PAGE_UP }, { "[6~", KEY_PAGE_DOWN } };
-	char bytes[8] = "";
-
-	if (poll(p, 1, ESCAPE_MS) <= 0)
-		return KEY_ESCAPE;
-	if (read(STDIN_FILENO, bytes, sizeof(bytes) - 1) <= 0)
-		return KEY_QUIT;
-	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
-		if (!strcmp(bytes, keys[i].bytes))
-			return keys[i].key;
-	return KEY_NONE;
-}
-
-/* Wait for a key press until the time @until, and update the terminal size in @t. Return: the byte that
- * was typed, or a value of enum key. */
-static int terminal_read_key(struct terminal *t, gn_time until)
-{
-	struct pollfd p = { .fd = STDIN_FILENO, .events = POLLIN };
-	const gn_time now = gn_now();
-	unsigned char byte;
-
-	fflush(stdout);
-	const int ready =
-		ended ? 0 : poll(&p, 1, until > now ? (int)((until - now + GN_MSEC - 1) / GN_MSEC) : 0);
-
-	update_size(t);
-	if (ended)
-		return KEY_QUIT;
-	if (ready <= 0)
-		return KEY_NONE;
-	if (read(STDIN_FILENO, &byte, 1) != 1 || byte == 3) /* Ctrl-C */
-		return KEY_QUIT;
-	if (byte == 26)
-		suspend(t);
-	return byte == KEY_ESCAPE ? read_escape_sequence(&p) : byte;
-}
-
 /* ---- the layout of the node table ---- */
 
 /* The sort order and the filter of the node table. */
@@ -609,7 +477,7 @@ static const char *const help[] = {
 
 struct top {
 	struct top_data data;
-	struct terminal terminal;
+	struct gn_terminal terminal;
 	struct order order;
 	char filter[64];
 	const struct top_node **shown;	 /* has room for all nodes */
@@ -767,9 +635,9 @@ static void type_filter(struct top *t, int key)
 {
 	const size_t n = strlen(t->filter);
 
-	if (key == '\r' || key == '\n' || key == KEY_ESCAPE)
+	if (key == '\r' || key == '\n' || key == GN_KEY_ESCAPE)
 		t->editing_filter = false;
-	if (key == KEY_ESCAPE)
+	if (key == GN_KEY_ESCAPE)
 		*t->filter = '\0';
 	else if ((key == 127 || key == '\b') && n)
 		t->filter[n - 1] = '\0';
@@ -823,13 +691,13 @@ static bool handle_key(struct top *t, int key)
 	case 'k':
 		confirm(t, TOP_GONE, "kill", "restart");
 		break;
-	case KEY_UP:
-	case KEY_DOWN:
-		move(t, key == KEY_UP ? -1 : 1);
+	case GN_KEY_UP:
+	case GN_KEY_DOWN:
+		move(t, key == GN_KEY_UP ? -1 : 1);
 		break;
-	case KEY_PAGE_UP:
-	case KEY_PAGE_DOWN:
-		move(t, key == KEY_PAGE_UP ? -page : page);
+	case GN_KEY_PAGE_UP:
+	case GN_KEY_PAGE_DOWN:
+		move(t, key == GN_KEY_PAGE_UP ? -page : page);
 		break;
 	}
 	return true;
@@ -840,13 +708,13 @@ static bool handle_key(struct top *t, int key)
 /* Return: 0, -EPIPE if the run has ended, or -Exxx. */
 static int watch(struct top *t, struct gn_err *err)
 {
-	int key = KEY_NONE;
+	int key = GN_KEY_NONE;
 
 	for (gn_time next = gn_now() + REFRESH_INTERVAL;; next = GN_MAX(next + REFRESH_INTERVAL, gn_now())) {
 		do {
 			draw(t);
-			key = terminal_read_key(&t->terminal, next);
-			if (key == KEY_QUIT || (key != KEY_NONE && !handle_key(t, key)))
+			key = gn_terminal_read_key(&t->terminal, next);
+			if (key == GN_KEY_QUIT || (key != GN_KEY_NONE && !handle_key(t, key)))
 				return 0;
 		} while (gn_now() < next);
 		const int r = top_data_refresh(&t->data, err);
@@ -893,10 +761,10 @@ int gn_top(const char *run, struct gn_err *err)
 	if (r == 0)
 		r = top_data_refresh(&t.data, err);
 	t.shown = r < 0 ? NULL : gn_alloc(t.data.n_nodes, sizeof(*t.shown));
-	if (r == 0 && terminal_is_interactive()) {
-		terminal_enter(&t.terminal);
+	if (r == 0 && gn_terminal_is_interactive()) {
+		gn_terminal_enter(&t.terminal);
 		r = watch(&t, err);
-		terminal_leave(&t.terminal);
+		gn_terminal_leave(&t.terminal);
 	} else if (r == 0) {
 		r = print_once(&t, err);
 	}

@@ -2,7 +2,7 @@
 #include "live/checks/bounds.h"
 
 #include "metrics/evidence.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/gaps.h"
 #include "store/membership/final_state.h"
 

@@ -15,7 +15,7 @@
 
 #include "config/units.h"
 #include "live/control/client.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "util/printable.h"
 #include "util/spawn.h"
 

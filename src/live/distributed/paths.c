@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 
 static uint32_t machines(const struct gn_machine_paths *p)
 {

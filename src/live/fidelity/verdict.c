@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 
 /* The unit of a threshold: the measure's own unit, gossip periods, or a fraction of the packets. */
 enum scale { ABSOLUTE, PERIODS, PACKETS };

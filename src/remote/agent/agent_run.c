@@ -1,8 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The worker of an agent. Its waits have no timeout of their own, because the monitor notices a silent
- * coordinator.
- */
 #include "remote/agent/agent_run.h"
 
 #include <string.h>
@@ -11,8 +7,8 @@
 
 #include "live/node/container/container.h"
 #include "live/process/cgroups.h"
-#include "live/shaper/tunnel/tunnels.h"
 #include "live/roles/start.h"
+#include "live/shaper/tunnel/tunnels.h"
 #include "remote/agent/delivery.h"
 #include "remote/job/job.h"
 #include "sim/sim.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The worker of an agent. It obtains its part of a run as delivery.h describes, and executes it. */
+/* The worker of an agent. It obtains its part of a run as delivery.h describes, and executes it. Its waits
+ * have no timeout of their own, because the monitor notices a silent coordinator. */
 #ifndef GN_REMOTE_AGENT_AGENT_RUN_H
 #define GN_REMOTE_AGENT_AGENT_RUN_H
 

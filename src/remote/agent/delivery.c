@@ -9,7 +9,6 @@
 #include "live/roles/start.h"
 #include "plugin/plugin.h"
 #include "remote/job/job.h"
-#include "topo/container.h"
 #include "topo/load/load.h"
 #include "topo/machines/placement.h"
 #include "util/log.h"

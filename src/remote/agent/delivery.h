@@ -14,10 +14,8 @@
 #include "topo/topology.h"
 #include "util/buffer.h"
 
-/* The job of a distributed run: that of a worker (remote/job/job.h), with the sources of bind mounts. */
-
-/* Serialize @t with its files and the paths @with, and warn about writes that stay on the agents' machines.
- * The caller releases @ret. */
+/* Serialize @t as a worker's job (remote/job/job.h) with the sources of bind mounts and the paths @with,
+ * and warn about writes that stay on the agents' machines. The caller releases @ret. */
 int gn_agent_job_pack(const struct gn_topology *t, gn_strv with, bool trust, struct gn_buffer *ret,
 		      struct gn_err *err);
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "remote/agent/fleet.h"
 
-#include <fcntl.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -15,7 +14,7 @@
 #include "util/priority.h"
 #include "util/spawn.h"
 
-/* The process that probes the agents for the coordinator, and ends the run if the coordinator cannot. */
+/* ---- the watchdog ---- */
 
 struct gn_watched_agent {
 	/* The coordinator sets these fields, and @is_admitted last. */
@@ -242,6 +241,8 @@ static void watchdog_stop(struct gn_watchdog *w)
 	}
 	munmap(w, shared_size(w->n_agents));
 }
+
+/* ---- the connections to the agents ---- */
 
 #define CLEANUP_LIMIT \
 	(2500 * GN_MSEC) /* for the agents to remove their files, before the engine kills them */

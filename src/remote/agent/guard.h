@@ -5,7 +5,7 @@
  * falls silent or the worker ends or is frozen, the monitor kills the worker and removes its directory.
  *
  * The monitor is a child of the agent's first process, the guard. Either of the two cleans up if the other
- * is killed or frozen.
+ * is killed or frozen. The worker answers no probes, because it may block for a long time.
  */
 #ifndef GN_REMOTE_AGENT_GUARD_H
 #define GN_REMOTE_AGENT_GUARD_H

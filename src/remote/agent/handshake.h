@@ -9,6 +9,7 @@
 #include <netdb.h>
 
 #include "live/channel/channel.h"
+#include "remote/agent/clock_probe.h"
 #include "remote/agent/engine.h"
 #include "remote/agent/liveness.h"
 #include "util/aead.h"
@@ -23,7 +24,6 @@
  *
  * Every key is derived from the secret and both nonces, so nothing from another connection can be replayed.
  */
-
 struct gn_handshake {
 	int fd; /* non-blocking, and owned by the caller */
 	bool is_agent;
@@ -46,10 +46,9 @@ struct gn_key_pair gn_handshake_keys(const struct gn_handshake *h, const char *p
 /* After the handshake, create the encrypted channel, which takes over @h->fd. */
 int gn_handshake_channel(struct gn_handshake *h, struct gn_channel **ret, struct gn_err *err);
 
-/* An agent's listening socket, and the connections that have not authenticated themselves yet. */
-
 enum { GN_CANDIDATES = 256 };
 
+/* An agent's listening socket, and the connections that have not authenticated themselves yet. */
 struct gn_admission {
 	int listener;
 	int reserved; /* a UDP socket that holds the port for the clock probes */
@@ -69,9 +68,8 @@ void gn_admission_close(struct gn_admission *a);
  * which is then moved to @ret. */
 bool gn_admission_wait(struct gn_admission *a, gn_dur timeout, struct gn_handshake *ret);
 
-/* Connects to one agent without blocking, trying each of its addresses until the agent listens. */
-
-/* Initialize with { .tcp.fd = -1 }. */
+/* A connection to one agent, which tries each of its addresses without blocking until the agent listens.
+ * Initialize with { .tcp.fd = -1 }. */
 struct gn_dial {
 	struct gn_handshake tcp;
 	union gn_inet_address address; /* of the current attempt */

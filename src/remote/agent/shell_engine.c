@@ -1,7 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The ssh and Slurm engines and their common part. Both install gossipnet on each machine and run the agent
- * in a shell there.
+ * The engine that installs gossipnet on each machine and runs the agent in a shell there, through ssh or
+ * srun. Under Slurm, each agent is a job step of its own, so that nodes may differ in size, and each
+ * failure names its node.
+ *
+ * Each machine has a connector: a local process that installs gossipnet there, and then holds the
+ * connection in which the agent runs. Connectors are controlled through shared memory, so that a process
+ * that was forked before them can remove the agents without knowing a PID or a descriptor. They also end
+ * their agents when the coordinator dies.
  */
 #include <limits.h>
 #include <netdb.h>
@@ -13,13 +19,13 @@
 #include "remote/agent/guard.h"
 #include "remote/agent/handshake.h"
 #include "remote/batch/cluster.h"
-#include "remote/batch/self.h"
+#include "remote/batch/upload.h"
 #include "remote/machine/shell.h"
 #include "util/compat.h"
 #include "util/spawn.h"
 #include "util/version.h"
 
-/* Installing and running an agent on a machine that executes shell scripts, through ssh, srun or locally. */
+/* ---- installing and starting an agent ---- */
 
 /* The lines that find_program() reads from the machine. PROGRAM is empty if there is no matching build. */
 enum { PROGRAM, ARCHITECTURE, DIRECTORY, FACTS };
@@ -149,12 +155,7 @@ static void agent_script(const struct gn_hpc_cluster *c, const char *program, st
 		"done 2>/dev/null; exit $status");
 }
 
-/*
- * Each machine has a connector: a local process that installs gossipnet there, and then holds the connection
- * in which the agent runs. Connectors are controlled through shared memory, so that a process that was forked
- * before them can remove the agents without knowing a PID or a descriptor. They also end their agents when
- * the coordinator dies.
- */
+/* ---- the connector ---- */
 
 #define LISTEN_TIMEOUT (60 * GN_SEC)
 #define EXIT_TIMEOUT   (3 * GN_SEC) /* for an agent, before its connection is closed */
@@ -183,8 +184,6 @@ struct shell_engine {
 	pid_t coordinator;
 	struct gn_arena arena;
 };
-
-/* ---- the connector ---- */
 
 struct connector {
 	struct slot *slot;
@@ -409,8 +408,7 @@ static void free_engine(struct gn_engine *engine)
 }
 
 /* Create an engine for the @n machines at @hosts, which it takes over, unless reading them has failed with
- * the error
- * @r. Each machine needs the field agent.address. Return: @r. */
+ * the error @r. Each machine needs the field agent.address. Return: @r. */
 static int shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster *hosts, uint32_t n,
 			    int r, struct gn_engine **ret)
 {
@@ -448,8 +446,7 @@ static int shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_clu
 	return 0;
 }
 
-/* The engine for the nodes of the Slurm allocation in which gossipnet runs. Each agent is a job step of its
- * own, so that nodes may differ in size, and each failure names its node. */
+/* ---- the nodes of the Slurm allocation in which gossipnet runs ---- */
 
 /* Print the line of each allocated node, and append the job's memory there. The details of a job have a line
  * such as "Nodes=m[2-3] CPU_IDs=0 Mem=400" for each range of equal nodes. The last task of a job array has
@@ -576,7 +573,7 @@ int gn_slurm_engine_open(const struct gn_engine_options *o, struct gn_engine **r
 	return shell_engine_new(o, hosts, n, r, ret);
 }
 
-/* The engine for the machines of machines.yaml. */
+/* ---- the ssh hosts of machines.yaml ---- */
 
 /* The key `host` may be an alias, which only ssh can resolve. `ssh -G` makes no connection. */
 static int find_address(struct gn_hpc_cluster *c, const struct gn_cancel_check *cancel, struct gn_err *err)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The engine for Docker Swarm, and the stack file of its agents. The engine uses the docker command, which
- * knows the user's contexts and logins.
- */
+/* The engine for Docker Swarm, which deploys the agents from a stack file that it writes. It uses the
+ * docker command, which knows the user's contexts and logins. */
 #include "remote/agent/swarm.h"
 
 #include <ctype.h>
@@ -21,6 +19,11 @@
 
 #define VOLUME "/var/lib/gossipnet"
 
+struct capability {
+	const char *name, *purpose;
+	bool is_needed;
+};
+
 int gn_swarm_check_image(const char *image, struct gn_err *err)
 {
 	const char *c = image;
@@ -35,8 +38,7 @@ int gn_swarm_check_image(const char *image, struct gn_err *err)
 }
 
 /* List the capabilities that agents can need beyond Docker's defaults, and mark those that @t needs. */
-static void swarm_capabilities(const struct gn_topology *t,
-			       struct gn_swarm_capability ret[GN_SWARM_CAPABILITIES])
+static void swarm_capabilities(const struct gn_topology *t, struct capability ret[GN_SWARM_CAPABILITIES])
 {
 	bool programs = t->n_commands || t->n_clients, offsets = false, ulimits = false;
 
@@ -47,18 +49,17 @@ static void swarm_capabilities(const struct gn_topology *t,
 		offsets |= p && p->monotonic_offset;
 		ulimits |= p && p->container && p->container->n_ulimits;
 	}
-	ret[0] = (struct gn_swarm_capability){ "SYS_ADMIN", "namespaces and mounts", true };
-	ret[1] = (struct gn_swarm_capability){ "NET_ADMIN", "interfaces and routes", true };
-	ret[2] = (struct gn_swarm_capability){ "SYS_NICE", "the shaper's priority", true };
-	ret[3] = (struct gn_swarm_capability){ "SYS_PTRACE", "the programs' namespaces and sockets",
-					       programs };
-	ret[4] = (struct gn_swarm_capability){ "SYS_TIME", "monotonic_offset", offsets };
-	ret[5] = (struct gn_swarm_capability){ "SYS_RESOURCE", "the containers' ulimits", ulimits };
+	ret[0] = (struct capability){ "SYS_ADMIN", "namespaces and mounts", true };
+	ret[1] = (struct capability){ "NET_ADMIN", "interfaces and routes", true };
+	ret[2] = (struct capability){ "SYS_NICE", "the shaper's priority", true };
+	ret[3] = (struct capability){ "SYS_PTRACE", "the programs' namespaces and sockets", programs };
+	ret[4] = (struct capability){ "SYS_TIME", "monotonic_offset", offsets };
+	ret[5] = (struct capability){ "SYS_RESOURCE", "the containers' ulimits", ulimits };
 }
 
 static void print_capabilities(const struct gn_topology *t, FILE *f)
 {
-	struct gn_swarm_capability all[GN_SWARM_CAPABILITIES];
+	struct capability all[GN_SWARM_CAPABILITIES];
 
 	swarm_capabilities(t, all);
 	fputs("    cap_add:\n", f);
@@ -516,7 +517,7 @@ static int list_machines(struct swarm *s, struct gn_err *err)
 static int check_capabilities(const struct gn_topology *t, const char *spec, struct gn_err *err)
 {
 	const char *added = strrchr(spec, '[');
-	struct gn_swarm_capability all[GN_SWARM_CAPABILITIES];
+	struct capability all[GN_SWARM_CAPABILITIES];
 
 	swarm_capabilities(t, all);
 	for (size_t i = 0; added && !strstr(added, "ALL") && i < GN_ARRAY_LEN(all); i++)

@@ -12,11 +12,6 @@
 
 enum { GN_SWARM_PORT = 7470, GN_SWARM_CAPABILITIES = 6 };
 
-struct gn_swarm_capability {
-	const char *name, *purpose;
-	bool is_needed;
-};
-
 struct gn_swarm_stack {
 	const struct gn_topology *topology;
 	const char *name;  /* of the stack and of its secret */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Parser for broker addresses of the form amqp[s]://[USER[:PASSWORD]@]HOST[:PORT][/VHOST], as in RabbitMQ's
- * URI specification. This module also reads the broker's password and hides it from other processes.
- */
+/* Reads a broker's addresses, amqp[s]://[USER[:PASSWORD]@]HOST[:PORT][/VHOST] as in RabbitMQ's URI
+ * specification, and its password, which it hides from other processes. */
 #ifndef GN_REMOTE_AMQP_ADDRESS_H
 #define GN_REMOTE_AMQP_ADDRESS_H
 

@@ -10,7 +10,7 @@
 #include "util/log.h"
 #include "util/printable.h"
 
-/* Dropping a failed connection, and the error messages that explain the failure. */
+/* ---- failures ---- */
 
 /* Drop the connection to the broker, without setting an error message. */
 static void drop_connection(struct gn_broker *b)
@@ -137,7 +137,7 @@ static int fail_refused(struct gn_broker *b, const amqp_method_t *close, struct 
 			    (char *)why.reply_text.bytes, r->remedy);
 }
 
-/* Ending waits for the broker when the user interrupts the program. */
+/* ---- interruption by the user ---- */
 
 /* After an interrupt, a broker that still responds has this long for each request of the shutdown. */
 #define GRACE_PERIOD (2 * GN_SEC)
@@ -210,7 +210,7 @@ static int run_blocking(struct gn_broker *b, void *(*call)(void *), void *argume
 	return give_up(b, err);
 }
 
-/* Reading and writing AMQP frames. While a call waits for one frame, all other frames are processed too. */
+/* ---- frames; while a call waits for one, all others are processed too ---- */
 
 /* RabbitMQ 4 takes more than a minute to refuse a request for a queue whose node has crashed. */
 #define QUEUE_TIMEOUT (10 * GN_SEC)
@@ -531,7 +531,7 @@ int gn_amqp_call(struct gn_broker *b, enum gn_amqp_channel channel, amqp_method_
 	return call_method(b, channel, method, arguments, err);
 }
 
-/* Establishing a connection to one broker address: TCP, TLS and authentication. */
+/* ---- connecting to one address: TCP, TLS and authentication ---- */
 
 #define CONNECT_S    10
 #define HEARTBEAT_S  30 /* either side closes the connection after two missed heartbeats */
@@ -710,7 +710,7 @@ static int log_in(struct gn_broker *b, struct gn_err *err)
 	return !r || r == -EACCES || r == -ECANCELED ? r : -ENOTCONN;
 }
 
-/* Connecting to a broker: failover between its addresses, and reconnection with backoff. */
+/* ---- failover between addresses, and reconnection with backoff ---- */
 
 #define FIRST_PAUSE   (250 * GN_MSEC)
 #define LONGEST_PAUSE (16 * GN_SEC)

@@ -2,7 +2,7 @@
 /* The operations on a broker's queues and exchanges: managing them, and publishing and consuming messages. */
 #include "remote/amqp/connection.h"
 
-/* Publishing messages and waiting for the broker's confirmations. */
+/* ---- publishing ---- */
 
 #define FRAGMENT_MAX 8192 /* bytes that a writable socket accepts without blocking */
 #define FRAMING	     8
@@ -81,8 +81,7 @@ int gn_broker_confirm(struct gn_broker *b, struct gn_err *err)
 		       gn_broker_name(b));
 }
 
-/* Assembly of incoming messages, each of which arrives as a method frame, a header frame and body frames
- * (AMQP 0-9-1, section 4.2.6). */
+/* ---- assembling a message from its method, header and body frames (AMQP 0-9-1, section 4.2.6) ---- */
 
 #define BODY_MAX (512u << 20) /* upper bound of RabbitMQ's max_message_size */
 
@@ -225,7 +224,7 @@ int gn_amqp_assemble(struct gn_broker *b, const amqp_frame_t *frame)
 	return r;
 }
 
-/* Declaring, inspecting and deleting queues and exchanges. */
+/* ---- queues and exchanges ---- */
 
 #define ACKNOWLEDGE_MS (INT64_C(21) * 24 * 3600 * 1000)
 
@@ -315,7 +314,7 @@ int gn_broker_bind(struct gn_broker *b, const char *queue, const char *exchange,
 	return gn_amqp_call(b, GN_AMQP_MAIN, AMQP_QUEUE_BIND_METHOD, &request, err);
 }
 
-/* Receiving and acknowledging messages. */
+/* ---- receiving and acknowledging ---- */
 
 static void pop_first(struct gn_amqp_incoming **list, struct gn_amqp_delivery *ret)
 {

@@ -7,15 +7,15 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "remote/batch/self.h"
 #include "remote/batch/spool.h"
+#include "remote/batch/upload.h"
 #include "remote/job/dispatch.h"
 #include "remote/queue/messages.h"
 #include "util/log.h"
 #include "util/save.h"
 #include "util/version.h"
 
-/* Running commands on a cluster, with retries and backoff during outages. */
+/* ---- remote commands, with retries while the cluster is unreachable ---- */
 
 #define GRACE_PERIOD (120 * GN_SEC)
 #define HANG_TIMEOUT (1500 * GN_MSEC) /* short enough for Ctrl-C to take effect within 3 s */
@@ -126,7 +126,7 @@ static bool keep_waiting(void *site)
 	return !s->gave_up && now - s->grace_since < GRACE_PERIOD;
 }
 
-/* Installation of the gossipnet executable and the task script in a study's remote directory. */
+/* ---- installing gossipnet and the task script ---- */
 
 static int add_task(const struct gn_site *s, bool live, const struct gn_broker_login *login,
 		    struct gn_upload *u, struct gn_err *err)
@@ -194,8 +194,7 @@ static int install(struct gn_site *s, const char *architecture, bool live,
 	return r < 0 ? r : check_program(s, err);
 }
 
-/* Submitting, polling and canceling the array jobs of a study. Only one is active at a time, unless the
- * reply to a submission was lost. */
+/* ---- array jobs; only one is active at a time, unless the reply to a submission was lost ---- */
 
 enum { FAILED_SUBMISSIONS_MAX = 3 };
 
@@ -414,6 +413,8 @@ static int cancel_arrays(struct gn_site *s, struct gn_err *err)
 	}
 	return r;
 }
+
+/* ---- the study's working directory ---- */
 
 enum { SCHEDULED_TASKS = 16 };
 

@@ -96,7 +96,7 @@ int gn_spool_record_next(const struct gn_buffer *from, size_t *at, struct gn_spo
 	return 0;
 }
 
-/* The login node's side of a sync (`gossipnet batch visit`): store new jobs and send back answers. */
+/* ---- the login node (`gossipnet batch visit`), which stores new jobs and sends back answers ---- */
 
 static int apply_records(struct gn_err *err)
 {
@@ -147,7 +147,7 @@ int gn_spool_sync(struct gn_err *err)
 	return r < 0 ? r : gn_write_all(STDOUT_FILENO, output.text, output.n);
 }
 
-/* A task of the array job: it runs on a compute node and executes jobs from the spool directory. */
+/* ---- a task of the array job, which executes jobs on a compute node ---- */
 
 struct task {
 	struct gn_job_options options;

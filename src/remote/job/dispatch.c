@@ -55,7 +55,7 @@ static int add_containers(const struct gn_job_dispatcher *d, const struct gn_top
 	return gn_job_offer_images(t, json_object_get(description, "head"), d->layers, err);
 }
 
-/* The dispatcher's format for the trials of a hunt. See HUNTS in gossipnet-queue(7). */
+/* ---- the format of a hunt's trials; see HUNTS in gossipnet-queue(7) ---- */
 
 static int describe_hunt(const struct gn_job_dispatcher *d, uint32_t run GN_UNUSED, json_t **ret,
 			 struct gn_err *err)

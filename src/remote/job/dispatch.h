@@ -3,7 +3,8 @@
  * The dispatcher, which distributes the runs of a study (a parameter sweep) to other machines. It bundles
  * runs into jobs, tracks which runs are in progress, counts failed attempts, and verifies results before
  * it stores them in study.db. Jobs and results travel through a message broker (queue/queued_study.c) or a
- * directory on an HPC cluster (batch/spool_study.c).
+ * directory on an HPC cluster (batch/spool_study.c). Only study.db says which runs are done, so neither
+ * transport must deliver exactly once, and a study can continue over the other.
  */
 #ifndef GN_REMOTE_JOB_DISPATCH_H
 #define GN_REMOTE_JOB_DISPATCH_H
@@ -11,7 +12,6 @@
 #include "remote/job/envelope.h"
 #include "remote/job/execute.h"
 #include "study/execution/work.h"
-#include "util/json_fields.h"
 
 enum { GN_JOB_RUNS_MAX = 1000 };
 

@@ -5,8 +5,6 @@
 #include <glob.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -18,6 +16,7 @@
 #include "plugin/plugin.h"
 #include "remote/job/envelope.h"
 #include "remote/job/job.h"
+#include "remote/job/machine_lock.h"
 #include "remote/job/outcome_json.h"
 #include "report/grades.h"
 #include "sim/simulated_run.h"
@@ -29,47 +28,6 @@
 #include "util/save.h"
 #include "util/spawn.h"
 #include "util/version.h"
-
-enum { RETRY_INTERVAL_US = 20000 };
-
-/* All users share the lock, and it is never removed. It is a directory because the kernel may refuse
- * O_CREAT on another user's file in a sticky directory. */
-static int open_lock(const char *name, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p)
-	char *path = gn_format("%s/%s", access("/run/lock", W_OK) ? "/tmp" : "/run/lock", name);
-	const mode_t mask = umask(0);
-	const bool exists = !mkdir(path, 0555) || errno == EEXIST;
-	const int fd = exists ? open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
-
-	umask(mask);
-	return fd < 0 ? gn_fail(err, -errno, "cannot lock %s: %m", path) : fd;
-}
-
-/* Return: the file descriptor that holds the lock, or -Exxx. */
-static int lock(const char *name, int how, const struct gn_cancel_check *cancel, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int fd = open_lock(name, err);
-
-	while (fd >= 0 && flock(fd, how | LOCK_NB)) {
-		if (errno != EWOULDBLOCK)
-			return gn_fail(err, -errno, "cannot lock %s: %m", name);
-		if (!gn_keep_waiting(cancel))
-			return -ECANCELED;
-		usleep(RETRY_INTERVAL_US);
-	}
-	return gn_steal_fd(&fd);
-}
-
-/* A process that waits for the machine lock holds a turnstile lock. Otherwise, overlapping simulations
- * would starve live runs. */
-int gn_machine_lock(bool exclusive, const struct gn_cancel_check *cancel, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int turnstile = lock("gossipnet-turnstile", LOCK_EX, cancel, err);
-
-	return turnstile < 0 ? turnstile
-			     : lock("gossipnet-machine", exclusive ? LOCK_EX : LOCK_SH, cancel, err);
-}
 
 int gn_job_workdir_create(struct gn_job_workdir *p, struct gn_err *err)
 {
@@ -101,7 +59,7 @@ void gn_job_workdir_remove(struct gn_job_workdir *p)
 	gn_close_p(&p->lock);
 }
 
-/* Execution of a job's simulations or live runs, inside the child process that gn_job_run() creates. */
+/* ---- the job's process ---- */
 
 enum { JOB_UID_OFFSET = 0x0f000000, MIN_FREE_SPACE = 1 << 20 /* bytes */ };
 
@@ -494,6 +452,8 @@ static _Noreturn void job_process_main(const struct gn_job_options *o, const str
 
 	_exit(lost ? 1 : EXIT_STATUS_BASE + (int)ending);
 }
+
+/* ---- its parent ---- */
 
 /* Read @fd until end of file. Return: false if the wait was canceled. */
 static bool read_answer(int fd, const struct gn_cancel_check *cancel, struct gn_buffer *ret)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Execution of a job (a topology and its input files) that was received from another machine. This includes
- * the job's working directory, and the machine-wide lock that protects the timing of live runs.
- */
+/* Executes a job from another machine in a child process and a temporary directory. The job must come from
+ * the same build, because two builds with one version number may produce different results. */
 #ifndef GN_REMOTE_JOB_EXECUTE_H
 #define GN_REMOTE_JOB_EXECUTE_H
 
@@ -11,19 +9,8 @@
 #include "util/err.h"
 #include "util/loop.h"
 
-/* A machine-wide lock that keeps other jobs from disturbing the timing of a live (real-time) run. A worker
- * holds the lock exclusively for a live run, and in shared mode for a simulation. */
-
-/*
- * Acquire the machine-wide lock that keeps other jobs from running during a live (real-time) run:
- * @exclusive for a live run, shared for a simulation. Block until the lock is free or @cancel ends the
- * wait. Return: a file descriptor that holds the lock until it is closed; -ECANCELED; another -Exxx.
- */
-int gn_machine_lock(bool exclusive, const struct gn_cancel_check *cancel, struct gn_err *err);
-
 /* The temporary working directory of a job, below $TMPDIR. It is locked while in use, so that directories
  * of killed workers can be recognized and removed. */
-
 struct gn_job_workdir {
 	char *directory;
 	int lock; /* file descriptor that holds the lock; initialize to -1 */

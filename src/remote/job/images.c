@@ -2,7 +2,6 @@
 #include "remote/job/images.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>

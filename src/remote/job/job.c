@@ -6,7 +6,6 @@
 
 #include "live/node/mounts.h"
 #include "store/capture/capture.h"
-#include "store/directory.h"
 #include "topo/container.h"
 #include "topo/load/inputs.h"
 #include "topo/load/load.h"

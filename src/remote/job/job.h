@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Packing of jobs and their results. A job is a topology together with all files that another machine
- * needs to run it. */
+/*
+ * Packing of jobs and their results. A job is a topology together with all files that another machine
+ * needs to run it. Every transport carries the same format. The worker unpacks the files below a directory
+ * that stands for "/", so the paths in the topology need no rewriting.
+ */
 #ifndef GN_REMOTE_JOB_JOB_H
 #define GN_REMOTE_JOB_JOB_H
 

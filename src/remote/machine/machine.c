@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "util/util.h"
-
 gn_dur gn_throttle_take(struct gn_throttle *t, gn_time now)
 {
 	const gn_dur min_interval = t->min_interval ? t->min_interval : GN_THROTTLE_MIN_INTERVAL;

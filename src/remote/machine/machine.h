@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Description of a machine on which the user can run shell commands, locally or through ssh, and of its batch
- * scheduler. The description is read from machines.yaml or from the configuration file of gossipnet's RPC
- * proxy. This module also limits the rate of ssh connections to a machine.
+ * How to reach a machine, locally or through ssh, as machines.yaml or the proxy's configuration describes
+ * it: its login, its batch scheduler, and a rate limit, because login nodes lock out clients that connect
+ * too often.
  */
 #ifndef GN_REMOTE_MACHINE_MACHINE_H
 #define GN_REMOTE_MACHINE_MACHINE_H
@@ -10,8 +10,6 @@
 #include "config/keys.h"
 #include "util/loop.h"
 #include "util/time.h"
-
-/* Adaptive rate limit for ssh connections, because login nodes lock out clients that connect too often. */
 
 #define GN_THROTTLE_MIN_INTERVAL GN_MSEC
 #define GN_THROTTLE_MAX_INTERVAL (32768 * GN_MSEC)

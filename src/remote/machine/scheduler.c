@@ -7,7 +7,7 @@
 
 #include "config/units.h"
 
-/* Parsing and formatting of scheduler walltimes; see scheduler.h. */
+/* ---- walltimes ---- */
 
 /* Consume a number that is followed by the character @end. Return: the number, or -1. */
 static int64_t read_number(const char **text, char end)
@@ -40,6 +40,8 @@ const char *gn_walltime_text(int64_t seconds, char buf[GN_WALLTIME_TEXT])
 	return buf;
 }
 
+/* ---- dialects ---- */
+
 /*
  * Scheduler dialects: the shell fragments that differ between Slurm, PBS and running without a scheduler.
  * Every dialect reports jobs in the same format, one line per job or task:
@@ -49,7 +51,6 @@ const char *gn_walltime_text(int64_t seconds, char buf[GN_WALLTIME_TEXT])
  * States use Slurm's names, durations use the walltime format, and timestamps are Unix time or in the
  * format of ctime(3). Any other value means that the field is unknown.
  */
-
 struct dialect {
 	const char *program; /* command that must be in $PATH for this scheduler */
 	const char *id;	     /* extended regular expression that matches a job ID */
@@ -81,10 +82,13 @@ static const char *walltime_of(const struct gn_scheduler_request *q, char buf[GN
 	return q->walltime ? gn_walltime_text((int64_t)((q->walltime + GN_SEC - 1) / GN_SEC), buf) : NULL;
 }
 
-/* The dialect for machines without a scheduler. A job is a process group whose leader appends shell
- * variable assignments to a state file; the name of that file is the job ID. */
+/* ---- the dialect without a scheduler ---- */
 
-/* A PID may have been reused, so check that the process has the job ID in its arguments. */
+/*
+ * A job is a process group whose leader appends shell variable assignments to a state file; the name of
+ * that file is the job ID. A PID may have been reused, so check that the process has the job ID in its
+ * arguments.
+ */
 static const char plain_prelude[] =
 	"case $folder in /*) ;; *) folder=$PWD/$folder ;; esac; notes=$folder/.gossipnet-jobs\n"
 	"load() { pid= start= end= limit= state= why=; [ -f \"$notes/$1\" ] && . \"$notes/$1\"; }\n"
@@ -142,7 +146,7 @@ static const struct dialect no_scheduler = {
 		  "if lives \"$1\"; then echo why=CANCELLED >>\"$notes/$1\"; kill -TERM \"-$pid\" || :; fi",
 };
 
-/* The dialect for OpenPBS and PBS Professional ($pro), Torque ($torque), and compatible wrappers. */
+/* ---- the dialect of OpenPBS and PBS Professional ($pro), Torque ($torque), and compatible wrappers ---- */
 
 /* A job that exceeds its walltime has exit status -29, or -11 with Torque. A job deleted by qdel has exit
  * status 256 + SIGTERM or substate 91. */
@@ -212,7 +216,7 @@ static const struct dialect pbs = {
 	.cancel = "qdel \"$1\" >&2",
 };
 
-/* The scheduler dialect for Slurm. */
+/* ---- the dialect of Slurm ---- */
 
 static void slurm_submit(struct gn_script *s, const struct gn_machine *m,
 			 const struct gn_scheduler_request *q)

@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds shell scripts and ssh command lines, and runs the scripts on a machine. */
+/*
+ * Builds shell scripts and runs them on a machine.
+ *
+ * The login shell sees only the command READER, which sh, csh and fish all parse alike. The script is the
+ * first line of standard input, so it appears in no process list. The script's output is enclosed in two
+ * random markers, and its exit status follows the second one. This separates the output from login
+ * banners, and the status from a failure of ssh itself.
+ */
 #include "remote/machine/shell.h"
 
 #include <fcntl.h>
@@ -15,7 +22,7 @@
 #include "util/save.h"
 #include "util/spawn.h"
 
-/* Building shell scripts with safely quoted words; see shell.h. */
+/* ---- scripts and ssh command lines ---- */
 
 void gn_script_add(struct gn_script *s, const char *fmt, ...)
 {
@@ -149,12 +156,7 @@ static int ssh_failure(const struct gn_machine *m, char *errors, struct gn_err *
 	return gn_fail(err, -ENOTCONN, "%s", *line ? line : "the connection was lost");
 }
 
-/*
- * The login shell sees only the command READER, which sh, csh and fish all parse alike. The script is the
- * first line of standard input, so it appears in no process list. The script's output is enclosed in two
- * random markers, and its exit status follows the second one. This separates the output from login
- * banners, and the status from a failure of ssh itself.
- */
+/* ---- running a script ---- */
 
 #define READER "IFS= read -r gn_line && eval \"$gn_line\""
 /* limit for ssh to exit, since it waits for the script's background processes */

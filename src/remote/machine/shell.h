@@ -8,8 +8,6 @@
 #include "util/arena.h"
 #include "util/buffer.h"
 
-/* Building the ssh command line for a machine, and translating ssh's failures into error messages. */
-
 enum { GN_SSH_ARGUMENTS = 24, GN_SSH_FAILED = 255 };
 
 /* Build the NULL-terminated argument vector that runs @command on @m through ssh. The strings are borrowed

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "config/units.h"
-#include "remote/proxy/methods.h"
 #include "remote/queue/messages.h"
 
 static json_t *bytes_of_file(const char *path, struct gn_err *err)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The RPC client that sends one request through the broker to a proxy, which executes it on a remote machine.
- * It also builds the request from command-line arguments.
- */
+/* The client behind `gossipnet rpc`: builds a request from command-line arguments, sends it through the
+ * broker to a proxy, and waits for the reply. */
 #ifndef GN_REMOTE_PROXY_CLIENT_H
 #define GN_REMOTE_PROXY_CLIENT_H
 
@@ -10,8 +8,6 @@
 
 #include "remote/amqp/broker.h"
 #include "remote/proxy/methods.h"
-
-/* Conversion of the command-line arguments of `gossipnet rpc` into the JSON body of a proxy request. */
 
 /*
  * Build the JSON body of a request for the RPC method @m from @n command-line @words, which are either one

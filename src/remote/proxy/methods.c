@@ -3,7 +3,6 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -11,7 +10,6 @@
 #include "util/base64.h"
 #include "util/save.h"
 #include "util/utf8.h"
-#include "util/util.h"
 
 json_t *gn_bytes_as_base64(const char *bytes, size_t n)
 {
@@ -114,10 +112,7 @@ static void print_historical(FILE *f, const struct gn_scheduler_job *job)
 			job->walltime_s);
 }
 
-/*
- * Access to files on the proxy's own machine, for the RPC methods "upload" and "download". Access is confined
- * to one directory, because clients must not read the proxy's ssh keys or replace its configuration.
- */
+/* ---- files on the proxy's own machine, for "upload" and "download" ---- */
 
 enum { LOCAL_FILE_MAX = 1 << 30 }; /* bytes; a file is transferred through memory */
 
@@ -151,6 +146,9 @@ static bool is_below(const char *path, const char *directory)
  * Resolve @path, which is absolute or relative to @directory, to a path without symbolic links. The file need
  * not exist, but its parent must. Return: 0; -EACCES if @directory is NULL or does not contain the file;
  * -EINVAL if the file exists and is not a regular file; another -Exxx.
+ *
+ * Clients are confined to @directory, so that they cannot read the proxy's ssh keys or replace its
+ * configuration.
  */
 static int resolve_local_file(const char *directory, const char *path, char ret[PATH_MAX], struct gn_err *err)
 {
@@ -175,6 +173,8 @@ static int resolve_local_file(const char *directory, const char *path, char ret[
 		return gn_fail(err, -EINVAL, "the local file %s is not a regular file", path);
 	return 0;
 }
+
+/* ---- a call in progress ---- */
 
 struct gn_rpc_execution {
 	struct gn_remote *remote;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The RPC protocol through which clients run commands, transfer files and submit batch jobs on remote
- * machines: its methods, their arguments and their results. It is compatible with mproxy, the machine proxy
- * of the VESTEC project. This module also encodes arbitrary bytes as JSON strings.
+ * The RPC methods through which clients run commands, transfer files and submit batch jobs on remote
+ * machines, with their arguments and results in JSON. They are compatible with mproxy, the machine proxy
+ * of the VESTEC project.
  */
 #ifndef GN_REMOTE_PROXY_METHODS_H
 #define GN_REMOTE_PROXY_METHODS_H
@@ -13,8 +13,6 @@
 
 #include "remote/machine/scheduler.h"
 #include "util/json_fields.h"
-
-/* Encoding of arbitrary bytes as JSON strings, either in base64 or as UTF-8 text. */
 
 /* Return the bytes as a base64 JSON string (RFC 4648, section 4), or NULL if out of memory. */
 json_t *gn_bytes_as_base64(const char *bytes, size_t n);

@@ -5,8 +5,8 @@
 #ifndef GN_REMOTE_PROXY_PROXY_H
 #define GN_REMOTE_PROXY_PROXY_H
 
-#include "remote/amqp/broker.h"
 #include "config/diagnostics.h"
+#include "remote/amqp/broker.h"
 #include "remote/machine/machine.h"
 
 /*

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The proxy daemon, and the server loop that executes one machine's RPC requests one at a time.
+ * The proxy daemon, which executes each machine's RPC requests one at a time.
+ *
+ * A request is acknowledged only after its reply is sent. If the process dies earlier, the broker delivers
+ * the request again and marks it as redelivered. Such a request gets a failure reply, so it is never
+ * executed twice and its client does not wait forever.
  */
 #include "remote/proxy/proxy.h"
 
@@ -15,12 +19,6 @@
 #include "util/printable.h"
 #include "util/reaper.h"
 #include "util/spawn.h"
-
-/*
- * A request is acknowledged only after its reply is sent. If this process dies earlier, the broker
- * delivers the request again and marks it as redelivered. Such a request gets a failure reply, so it is
- * never executed twice and its client does not wait forever.
- */
 
 #define STOP_POLL_INTERVAL (250 * GN_MSEC)
 #define RETRY_AFTER	   (2 * GN_SEC)

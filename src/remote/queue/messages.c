@@ -143,6 +143,8 @@ int gn_chunks_take(struct gn_broker *b, struct gn_amqp_message *m, struct gn_buf
 	return r;
 }
 
+/* ---- jobs and their status ---- */
+
 /* This exchange routes nothing. It records that the shared queues exist; unlike a queue, it is never down. */
 #define READY_MARK "gossipnet.ready"
 

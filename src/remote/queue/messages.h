@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The AMQP queues and messages through which clients submit jobs to workers on other machines and receive
- * status updates. See MESSAGES in gossipnet-queue(7). Large data travels in chunks.
+ * status updates. See MESSAGES in gossipnet-queue(7).
+ *
+ * RabbitMQ 4 limits a message to 16 MiB by default, so large data travels as a series of chunks. They wait
+ * in a queue of their own, and the message carries only a reference to it (the claim check pattern).
  */
 #ifndef GN_REMOTE_QUEUE_MESSAGES_H
 #define GN_REMOTE_QUEUE_MESSAGES_H
@@ -11,12 +14,6 @@
 #include "remote/amqp/broker.h"
 #include "util/buffer.h"
 #include "util/json_fields.h"
-
-/*
- * Data that is too large for one AMQP message, which RabbitMQ 4 limits to 16 MiB by default. Such data
- * travels as a series of chunks of 1 MiB. The chunks of a large message wait in a queue of their own, and
- * the message carries only a reference to that queue (the claim check pattern).
- */
 
 enum { GN_CHUNK_SIZE = 1 << 20 };
 

@@ -190,7 +190,7 @@ int gn_single_revoke(const struct gn_ticket *t, struct gn_err *err)
 	return r ? r : gn_broker_delete(t->broker, t->result, err);
 }
 
-/* Fetching a single run: turn the answer that the broker holds into a local result directory. */
+/* ---- turning the answer into a local result directory ---- */
 
 static int create_directory(const json_t *request, const char *output, struct gn_result_dir *ret,
 			    struct gn_err *err)
@@ -204,11 +204,10 @@ static int create_directory(const json_t *request, const char *output, struct gn
 
 static int check_seed(const char *directory, const char *expected, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", directory);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	char seed[24];
 
-	if (gn_run_open(path, &db, NULL))
+	if (gn_result_open(directory, &db, NULL))
 		return gn_fail(err, -EBADMSG, "the worker's result contains no readable run.db");
 	gn_run_meta(db, "seed", seed, sizeof(seed));
 	return strcmp(seed, expected)

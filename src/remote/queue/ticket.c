@@ -3,8 +3,6 @@
 
 #include <inttypes.h>
 
-#include "remote/queue/messages.h"
-
 /* ID of the chunks of a topology that is too large for the run's description. */
 #define TOPOLOGY_CHUNKS "topology"
 

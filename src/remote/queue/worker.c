@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include "remote/job/execute.h"
+#include "remote/job/machine_lock.h"
 #include "remote/queue/messages.h"
 #include "remote/queue/ticket.h"
 #include "util/log.h"
@@ -12,12 +13,6 @@
 #include "util/reaper.h"
 #include "util/spawn.h"
 #include "util/version.h"
-
-/*
- * A consumer is a worker process that executes the jobs of one queue. It acknowledges a job only after the
- * broker has confirmed the message that replaces the job: the answer, a requeued copy, or a failure
- * status.
- */
 
 #define SHORT_PAUSE   (100 * GN_MSEC)
 #define HOLD_TIME_MAX (2 * GN_SEC) /* longest time to hold a job while waiting for the machine lock */
@@ -459,6 +454,8 @@ static int run_consumer(const struct gn_worker_options *o, const char *name, boo
 	gn_broker_disconnect(c.broker);
 	return r == -EACCES ? r : 0;
 }
+
+/* ---- the daemon ---- */
 
 #define RESTART_DELAY	 GN_SEC
 #define SHUTDOWN_TIMEOUT (20 * GN_SEC)

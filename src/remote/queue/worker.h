@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The worker daemon, which executes jobs from a broker. It runs one consumer process per core for
- * simulations and one for live runs. */
+/*
+ * The worker daemon, which executes jobs from a broker. It runs one consumer process per core for
+ * simulations and one for live runs. A consumer acknowledges a job only after the broker has confirmed the
+ * message that replaces the job: the answer, a requeued copy, or a failure status.
+ */
 #ifndef GN_REMOTE_QUEUE_WORKER_H
 #define GN_REMOTE_QUEUE_WORKER_H
 

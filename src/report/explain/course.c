@@ -33,6 +33,8 @@ static const char period[] =
 /* What programs do when they are stopped at the end of the run is rarely a cause. */
 #define IS_LATE	  "ifnull(t_ns > (SELECT max(value + 0, ifnull((SELECT max(until_ns) FROM focus), 0)) FROM meta" \
 		  " WHERE key = 'ended_ns'), 0)"
+#define MISSES_TRAFFIC "EXISTS (SELECT 1 FROM meta WHERE key IN ('traffic_warning', 'resource_warning')" \
+		  " OR (key = 'traffic_missed_packets' AND value))"
 #define REPLACING "[\"restor\", \"resync\", \"truncat\", \"discard\", \"flushing\", \"rewind\", \"roll%back\"]"
 
 /* Each query selects the time, node, text, kind, score and mark of its records. Records are similar if they
@@ -105,8 +107,7 @@ static const struct source {
 	{ "traffic", 6,
 	  "SELECT max(t_ns), src, printf('sends nothing to %s for the remaining %.0f s of the run', " GN_NAME_SQL("dst") ","
 	  " (value - max(t_ns)) / 1e9), printf('%d %d', dst, max(t_ns)), -(SELECT proof FROM finding), '' FROM traffic, meta"
-	  " WHERE key = 'ended_ns' AND dst NOT NULL AND protocol IN ('tcp', 'udp') AND NOT EXISTS (SELECT 1 FROM meta"
-	  "  WHERE key IN ('traffic_warning', 'resource_warning') OR (key = 'traffic_missed_packets' AND value))"
+	  " WHERE key = 'ended_ns' AND dst NOT NULL AND protocol IN ('tcp', 'udp') AND NOT " MISSES_TRAFFIC
 	  " AND src NOT IN (SELECT src FROM traffic WHERE dst IS NULL AND port IS NULL AND protocol IN ('tcp', 'udp', 'other'))"
 	  " GROUP BY src, dst HAVING max(t_ns) > min(t_ns) AND value - max(t_ns) >= 3e9" },
 	/* A line counts more if the baseline lacks it, if it is new since the first fault, if it reports trouble,
@@ -173,9 +174,8 @@ static const char notes[] =
 	"  FROM node_stat WHERE key = 'syncs_left_out' AND value HAVING count(*)"
 	" UNION ALL SELECT 'Connections were not recorded; run again with a resource_interval above 0s.'"
 	"  WHERE " IS_LIVE " AND 'connections_left_out' NOT IN (SELECT key FROM meta)"
-	" UNION ALL SELECT 'Some events of connections may be missing; the key capture records the packets.' FROM meta"
-	"  WHERE key IN ('traffic_warning', 'resource_warning')"
-	"  OR (key IN ('connections_left_out', 'traffic_missed_packets') AND value) GROUP BY NULL"
+	" UNION ALL SELECT 'Some events of connections may be missing; the key capture records the packets.'"
+	"  WHERE " MISSES_TRAFFIC " OR EXISTS (SELECT 1 FROM meta WHERE key = 'connections_left_out' AND value)"
 	" UNION ALL SELECT 'Packets that netem drops are not seen, which can hide stuck connections; use --shaper user.'"
 	"  FROM meta WHERE key = 'shaper' AND value = 'netem'";
 /* clang-format on */

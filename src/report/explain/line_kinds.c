@@ -6,22 +6,13 @@
 
 #include "report/explain/steps.h"
 
-#define HASH_START UINT64_C(0xcbf29ce484222325)
-#define CALENDAR   "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec"
+#define CALENDAR "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec"
 enum { ID_LENGTH = 8 }; /* a word of this many hexadecimal letters is an ID */
 
 struct names {
 	uint64_t *hashes; /* sorted */
 	size_t n, cap;
 };
-
-/* FNV-1a. */
-static uint64_t hash(uint64_t h, const char *text, size_t n)
-{
-	while (n--)
-		h = (h ^ (unsigned char)*text++) * UINT64_C(0x100000001b3);
-	return h;
-}
 
 static int compare_hashes(const void *a, const void *b)
 {
@@ -35,7 +26,7 @@ static bool is_in_word(char c)
 
 static bool is_variable(const struct names *names, const char *word, size_t n)
 {
-	const uint64_t h = hash(HASH_START, word, n);
+	const uint64_t h = gn_hash_bytes(GN_HASH_START, word, n);
 
 	for (size_t i = 0; i < n; i++)
 		if (isdigit((unsigned char)word[i]))
@@ -49,14 +40,14 @@ static bool is_variable(const struct names *names, const char *word, size_t n)
  * punctuation and the escape sequences of colors do not count. */
 static int64_t kind_of(const struct names *names, const char *line)
 {
-	uint64_t h = HASH_START;
+	uint64_t h = GN_HASH_START;
 
 	for (size_t n; *line; line += n ?: 1) {
 		for (n = 0;
 		     is_in_word(line[n]) || (line[n] && strchr("+-", line[n]) && is_in_word(line[n + 1]));)
 			n++;
 		if (n && !is_variable(names, line, n))
-			h = hash(hash(h, line, n), " ", 1);
+			h = gn_hash_bytes(gn_hash_bytes(h, line, n), " ", 1);
 		if (!strncmp(line, "\033[", 2)) {
 			n = 2 + strspn(line + 2, "0123456789;");
 			n += line[n] == 'm';
@@ -74,7 +65,7 @@ static int classify(sqlite3 *run, sqlite3 *db, const char *sql, struct gn_err *e
 
 	GN_EACH_ROW (q, run, "SELECT name FROM node WHERE EXISTS (SELECT 1 FROM output)", GN_NO_ARGS, r, err)
 		*GN_APPEND(names.hashes, names.n, names.cap) =
-			hash(HASH_START, gn_db_string(q, 0), strlen(gn_db_string(q, 0)));
+			gn_hash_bytes(GN_HASH_START, gn_db_string(q, 0), strlen(gn_db_string(q, 0)));
 	if (names.n)
 		qsort(names.hashes, names.n, sizeof(*names.hashes), compare_hashes);
 	GN_EACH_ROW (q, run, "SELECT rowid, line FROM output", GN_NO_ARGS, r, err) {

@@ -4,19 +4,12 @@
 #define GN_REPORT_EXPORT_EXPORT_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdio.h>
 
 #include "util/err.h"
 
-/* Writing CSV fields (RFC 4180). The caller writes "," between fields and GN_CSV_END after each record. */
-
-#define GN_CSV_END "\r\n"
-
 /*
- * Write untrusted text as a CSV field. To prevent formula injection in spreadsheets, an apostrophe is
- * prepended if the text starts with =, +, -, @, a control character or an apostrophe; removing it restores
+ * Write untrusted text as a CSV field (RFC 4180). To prevent formula injection in spreadsheets, an apostrophe
+ * is prepended if the text starts with =, +, -, @, a control character or an apostrophe; removing it restores
  * the text. An empty string is written as "" to distinguish it from NULL, as sqlite3 does.
  */
 void gn_csv_text(FILE *f, const char *text, size_t n);

@@ -4,15 +4,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "store/capture/capture.h"
+#include "report/export/export.h"
+#include "report/export/miminet_label.h"
+#include "report/json.h"
+#include "report/past.h"
 #include "store/capture/pcapng.h"
 #include "store/directory.h"
 #include "topo/load/load.h"
 #include "util/save.h"
-#include "report/export/export.h"
-#include "report/history.h"
-#include "report/json.h"
-#include "report/export/miminet_label.h"
 
 #define FRAME (14 * GN_MSEC) /* slightly less than the delay of a Miminet edge, so one hop per frame */
 

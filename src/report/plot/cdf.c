@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The plot of the cumulative distribution of the arrival latency. */
-#include <stdlib.h>
-
+#include "report/format.h"
+#include "report/plot/plot.h"
 #include "store/latency.h"
 #include "store/messages.h"
-#include "report/numbers.h"
-#include "report/plot/plot.h"
 
 static double percent_at(const struct gn_latency_curve *c, size_t i)
 {

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "report/plot/comparison.h"
 
-#include <stdlib.h>
-
-#include "report/numbers.h"
-#include "report/plot/outage_curves.h"
+#include "report/format.h"
+#include "report/plot/detection_curves.h"
 #include "report/plot/plot.h"
 #include "store/curves.h"
 #include "store/reader.h"
@@ -28,20 +26,21 @@ static void side_done(struct side *s)
 	free(s->fractions);
 }
 
-/* Load the detection curves of the members that were killed or left, limited to the length of each outage. */
+/* Load the detection curves of the members that were killed or left, limited to the length of each absence.
+ */
 static int load_departures(sqlite3 *db, struct gn_curves *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_outage_curves_done) struct gn_outage_curves all = { 0 };
-	int r = gn_outage_curves_load(db, &all, err);
+	GN_CLEANUP(gn_detection_curves_done) struct gn_detection_curves all = { 0 };
+	int r = gn_detection_curves_load(db, &all, err);
 
-	ret->members = GN_OUTAGE_SCALE;
+	ret->members = GN_DETECTION_SCALE;
 	for (size_t i = 0; i < all.gone.n && !r; i++) {
-		const struct gn_detection *d = &all.outages[i];
+		const struct gn_detection *d = &all.absences[i];
 		struct gn_curve *c = &all.gone.curves[i];
 
 		if (d->what != GN_KILLED && d->what != GN_DEPARTED)
 			continue;
-		c->observed = GN_MIN(c->observed, gn_outage_length(d));
+		c->observed = GN_MIN(c->observed, gn_absence_length(d));
 		for (size_t k = 0; k < c->n && c->points[k].t <= c->observed; k++)
 			ret->last = GN_MAX(ret->last, c->points[k].t);
 		*GN_APPEND(ret->curves, ret->n, ret->cap) = *c;
@@ -80,7 +79,7 @@ static int load_side(const struct gn_comparison_side *c, struct side *s, struct 
 	for (; s->n < c->n; s->n++) {
 		int r = load_run(c->databases[s->n], c->members, &s->runs[s->n], err);
 
-		/* a run without outages is acceptable if others have some */
+		/* a run without absences is acceptable if others have some */
 		if (r && !(c->members && r == -ENODATA)) {
 			gn_curves_done(&s->runs[s->n]);
 			return r;

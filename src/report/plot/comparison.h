@@ -3,9 +3,6 @@
 #ifndef GN_REPORT_PLOT_COMPARISON_H
 #define GN_REPORT_PLOT_COMPARISON_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
 #include "util/err.h"
 
 struct gn_comparison_side {

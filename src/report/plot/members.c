@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* The failure detection plot: the fraction of the other members that consider a member dead, over the time
- * since its outage began. */
+ * since its absence began. */
 #include <inttypes.h>
-#include <stdlib.h>
 
+#include "report/format.h"
+#include "report/plot/detection_curves.h"
+#include "report/plot/plot.h"
+#include "report/report.h"
 #include "store/membership/belief_rows.h"
 #include "store/reader.h"
-#include "report/plot/outage_curves.h"
-#include "report/plot/plot.h"
-#include "report/numbers.h"
-#include "report/report.h"
 
 enum {
-	EACH_MAX = GN_PLOT_COLORS, /* with more outages, plot a median and a band per kind of outage */
+	EACH_MAX = GN_PLOT_COLORS, /* with more absences, plot a median and a band per kind of absence */
 	GRID = 300,		   /* number of times at which the medians and bands are sampled */
 	POINTS_MAX = 2000,	   /* per curve; exceeds the width of the plot in pixels */
 	KINDS = GN_PARTITIONED + 1,
@@ -21,7 +20,7 @@ enum {
 struct figure {
 	const struct gn_plot_script *figure;
 	FILE *f; /* the gnuplot script */
-	struct gn_outage_curves curves;
+	struct gn_detection_curves curves;
 	double unit_ns, x_max; /* unit and end of the x axis */
 	const char *unit;
 };
@@ -47,12 +46,12 @@ static void choose_axis(struct figure *g)
 	int64_t noticed = 0, back = 0;
 
 	for (size_t i = 0; i < g->curves.gone.n; i++) {
-		const struct gn_detection *d = &g->curves.outages[i];
-		const int64_t t = peak_time(&g->curves.gone.curves[i], gn_outage_length(d));
+		const struct gn_detection *d = &g->curves.absences[i];
+		const int64_t t = peak_time(&g->curves.gone.curves[i], gn_absence_length(d));
 
 		noticed = GN_MAX(noticed, t);
 		if (d->back != GN_NEVER)
-			back = GN_MAX(back, gn_outage_length(d) + (int64_t)d->back);
+			back = GN_MAX(back, gn_absence_length(d) + (int64_t)d->back);
 	}
 	if (g->curves.gone.n <= EACH_MAX && back <= 6 * noticed)
 		noticed = GN_MAX(noticed, back);
@@ -76,7 +75,7 @@ static void frame(const struct figure *g)
 	      g->f);
 }
 
-/* ---- one curve per outage ---- */
+/* ---- one curve per absence ---- */
 
 /* Write the steps of a curve. Steps closer than a pixel are merged. */
 static void data(const struct figure *g, const char *name, size_t i, const struct gn_curve *c)
@@ -90,10 +89,10 @@ static void data(const struct figure *g, const char *name, size_t i, const struc
 			continue;
 		drawn = c->points[k].t;
 		fprintf(g->f, "%.7g %.4g\n", (double)drawn / g->unit_ns,
-			(double)c->points[k].informed * 100 / GN_OUTAGE_SCALE);
+			(double)c->points[k].informed * 100 / GN_DETECTION_SCALE);
 	}
 	fprintf(g->f, "%.7g %.4g\nend\n", GN_MIN(g->x_max, (double)c->observed / g->unit_ns),
-		(double)gn_curve_informed(c) * 100 / GN_OUTAGE_SCALE);
+		(double)gn_curve_informed(c) * 100 / GN_DETECTION_SCALE);
 }
 
 /* Write a title such as "n7 killed at 5.000 s: all after 5.900 s" or "n7 killed at 5.000 s: 7 of 8
@@ -102,8 +101,8 @@ static void print_title(const struct figure *g, const struct gn_detection *d)
 {
 	GN_CLEANUP(gn_free_p)
 	char *name =
-		gn_outage_text(gn_outage_name(d->what),
-			       d->subject == GN_NO_MEMBER ? NULL : g->curves.run.names[d->subject], d->t);
+		gn_absence_text(gn_outage_name(d->what),
+				d->subject == GN_NO_MEMBER ? NULL : g->curves.run.names[d->subject], d->t);
 
 	if (d->dead.all == GN_NEVER)
 		gn_plot_legend(g->figure, "%s: %" PRIu64 " of %" PRIu64 " %s", name, d->changed, d->beliefs,
@@ -123,19 +122,20 @@ static void print_line(const struct figure *g, const char *data_name, int column
 
 static void mark_recovery(const struct figure *g, size_t i)
 {
-	const struct gn_detection *d = &g->curves.outages[i];
+	const struct gn_detection *d = &g->curves.absences[i];
 
 	if (d->until == GN_NEVER || !g->figure->format)
 		return;
 	fprintf(g->f,
 		", '+' using (%.7g):(%.4g) every ::::0 with points pointtype 6 pointsize 1.5 linecolor rgb '%s'"
 		" notitle",
-		(double)gn_outage_length(d) / g->unit_ns,
-		(double)gn_curve_at(&g->curves.gone.curves[i], gn_outage_length(d)) * 100 / GN_OUTAGE_SCALE,
+		(double)gn_absence_length(d) / g->unit_ns,
+		(double)gn_curve_at(&g->curves.gone.curves[i], gn_absence_length(d)) * 100 /
+			GN_DETECTION_SCALE,
 		gn_plot_palette[i]);
 }
 
-static void plot_each_outage(const struct figure *g)
+static void plot_each_absence(const struct figure *g)
 {
 	char name[32];
 
@@ -152,30 +152,30 @@ static void plot_each_outage(const struct figure *g)
 		}
 		snprintf(name, sizeof(name), "%s$gone%zu", i && !g->figure->format ? ", " : "", i);
 		print_line(g, name, 2, gn_plot_palette[i], false);
-		print_title(g, &g->curves.outages[i]);
+		print_title(g, &g->curves.absences[i]);
 		mark_recovery(g, i);
 	}
 }
 
 /* ---- medians and bands ---- */
 
-/* Store shallow copies of the curves of one kind of outage in @ret, each limited to the length of its
- * outage. */
+/* Store shallow copies of the curves of one kind of absence in @ret, each limited to the length of its
+ * absence. */
 static size_t choose_kind(const struct figure *g, const struct gn_curves *from, enum gn_member_status kind,
 			  struct gn_curve *ret)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < from->n; i++)
-		if (g->curves.outages[i].what == kind) {
+		if (g->curves.absences[i].what == kind) {
 			ret[n] = from->curves[i];
-			ret[n].observed = GN_MIN(ret[n].observed, gn_outage_length(&g->curves.outages[i]));
+			ret[n].observed = GN_MIN(ret[n].observed, gn_absence_length(&g->curves.absences[i]));
 			n++;
 		}
 	return n;
 }
 
-/* Write the quantiles for one kind of outage, for as long as half of the outages last. Return: their
+/* Write the quantiles for one kind of absence, for as long as half of the absences last. Return: their
  * number. */
 static int kind_data(const struct figure *g, enum gn_member_status kind)
 {
@@ -192,7 +192,7 @@ static int kind_data(const struct figure *g, enum gn_member_status kind)
 	fprintf(g->f, "$kind%d << end\n", kind);
 	for (int i = 0; i <= GRID; i++) {
 		const int64_t t = (int64_t)(g->x_max * g->unit_ns * i / GRID);
-		const double percent = 100.0 / GN_OUTAGE_SCALE;
+		const double percent = 100.0 / GN_DETECTION_SCALE;
 
 		if (t > end)
 			break;
@@ -263,7 +263,7 @@ static void draw(struct figure *g, sqlite3 *db)
 	frame(g);
 	gn_plot_titles(g->figure, db, g->curves.run.n);
 	if (g->curves.gone.n <= EACH_MAX)
-		plot_each_outage(g);
+		plot_each_absence(g);
 	else
 		medians_and_bands(g);
 	finish_legend(g);
@@ -277,8 +277,8 @@ int gn_plot_members(const char *path, const char *out, struct gn_err *err)
 	int r = gn_run_open(path, &db, err);
 
 	if (!r)
-		r = gn_outage_curves_load(db, &g.curves, err);
-	if (!r) /* each outage adds a legend line below the axes */
+		r = gn_detection_curves_load(db, &g.curves, err);
+	if (!r) /* each absence adds a legend line below the axes */
 		r = gn_plot_begin(&figure, out, 800,
 				  500 + (g.curves.gone.n <= EACH_MAX ? 20 * (unsigned)g.curves.gone.n : 0),
 				  err);
@@ -286,6 +286,6 @@ int gn_plot_members(const char *path, const char *out, struct gn_err *err)
 		draw(&g, db);
 		r = gn_plot_end(&figure, err);
 	}
-	gn_outage_curves_done(&g.curves);
+	gn_detection_curves_done(&g.curves);
 	return r;
 }

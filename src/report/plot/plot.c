@@ -1,23 +1,25 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds gnuplot scripts, checks that the fonts cover their text, and runs gnuplot. */
+/*
+ * Renders a plot with gnuplot. gnuplot writes to a memory file, so that only a complete plot reaches the
+ * destination. Untrusted text is encoded by write_string(), and gnuplot's enhanced text mode is off, so
+ * that no character has a special meaning.
+ */
 #include "report/plot/plot.h"
 
 #include <fcntl.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 #include "util/log.h"
 #include "util/save.h"
 #include "util/spawn.h"
 #include "util/utf8.h"
 
-/* Font coverage check for the text in PNG and PDF plots. The fonts' character sets come from fontconfig's
- * fc-list, which is installed with gnuplot's graphics libraries. */
+/* ---- the characters that fonts cover, according to fc-list, which gnuplot's libraries install ---- */
 
 enum { CHARACTERS = 0x110000, END_OF_LATIN = 0x250 };
 
@@ -99,7 +101,7 @@ static void replace_missing_glyphs(char *text)
 	*to = '\0';
 }
 
-/* Running gnuplot as a child process, and quoting strings for its scripts. */
+/* ---- running gnuplot ---- */
 
 /* Report the last non-empty line of gnuplot's standard error. The lines before it only quote the script. */
 static int report_failure(int fd, int status, struct gn_err *err)
@@ -146,6 +148,8 @@ static int run_gnuplot(int script, int out, struct gn_err *err)
 	return status ? report_failure(errors, status, err) : 0;
 }
 
+/* ---- scripts ---- */
+
 /* Write untrusted @text as a gnuplot string. Unless the text is plain words and numbers, it is written
  * entirely as octal escapes, so that gnuplot's parser never sees a quote, backquote or macro in it. */
 static void write_string(FILE *f, const char *text)
@@ -162,12 +166,6 @@ static void write_string(FILE *f, const char *text)
 		fprintf(f, "\\%03o", (unsigned char)*text);
 	fputc('"', f);
 }
-
-/*
- * gnuplot writes to a memory file, so that only a complete plot reaches the destination. User-supplied
- * text is encoded by write_string(), and gnuplot's enhanced text mode is off, so that no character
- * has a special meaning.
- */
 
 enum { SVG, PNG, PDF, FORMATS };
 

@@ -5,7 +5,6 @@
 #define GN_REPORT_PLOT_PLOT_H
 
 #include <sqlite3.h>
-#include <stdio.h>
 
 #include "util/err.h"
 
@@ -88,7 +87,7 @@ int gn_plot_cdf(const char *db, const char *out, struct gn_err *err);
 /* Return whether that distribution is the default plot of a run, which it is if the run used streams. */
 bool gn_plot_prefers_cdf(const char *db);
 
-/* Plot how quickly the cluster members detected each outage (such as a killed node) in the run whose
+/* Plot how quickly the cluster members detected each absence (such as a killed node) in the run whose
  * database file is @db. @out is a file name ending in .svg, .png or .pdf, or "-" for the terminal. */
 int gn_plot_members(const char *db, const char *out, struct gn_err *err);
 
@@ -99,5 +98,9 @@ int gn_plot_timeline(const char *db, const char *out, struct gn_err *err);
 /* Return whether the timeline is the default plot of a run: it has no events, and either has clients or
  * states, or has only programs. */
 bool gn_plot_prefers_timeline(const char *db);
+
+/* Draw a timeline of the run in @db, with its injected faults and one bar per scheduled shell command. @g
+ * is a plot from gn_plot_begin(), which this function completes and renders. */
+int gn_plot_commands(struct gn_plot_script *g, sqlite3 *db, struct gn_err *err);
 
 #endif

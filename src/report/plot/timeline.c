@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "report/plot/plot.h"
 #include "metrics/derive.h"
+#include "report/plot/plot.h"
 
 enum { LANES = 24, FAULT_TITLES = 12, LABEL_COLUMNS = 28 };
 /* Sizes in pixels of a plot that is WIDTH wide. */

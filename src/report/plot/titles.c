@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The title and subtitle of a run's plot: the run's name and its main parameters. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "store/reader.h"
+#include "report/format.h"
 #include "report/plot/plot.h"
-#include "report/numbers.h"
+#include "store/reader.h"
 
 /* A list such as ": delay 10 ms, jitter 0.5 ms to 2 ms", with a colon before the first item. */
 struct list {

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Analyzes the runs of a study: fits models of how dissemination time grows with the cluster size, decides
- * which model holds, and writes the plots and reports. It also tests whether live and simulated runs agree.
- */
+/* Directs the analysis of a study: has growth.h, agreement.h and estimates.h fill the analysis tables of
+ * study.db, and reports.h present them. */
 #ifndef GN_STUDY_ANALYSIS_ANALYSIS_H
 #define GN_STUDY_ANALYSIS_ANALYSIS_H
 
 #include <sqlite3.h>
-#include <stdio.h>
 
 #include "util/err.h"
 

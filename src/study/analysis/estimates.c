@@ -3,10 +3,9 @@
 
 #include <math.h>
 
-#include "store/reader.h"
 #include "study/analysis/grid.h"
-#include "study/interval.h"
 #include "study/analysis/metrics.h"
+#include "study/interval.h"
 
 const char gn_estimate_tables[] =
 	"DROP TABLE IF EXISTS estimate; DROP TABLE IF EXISTS difference;"
@@ -71,7 +70,7 @@ static void add_run(struct samples *s, struct sample *to, sqlite3_stmt *q)
 
 	if (!to->n && !to->censored)
 		to->first = s->n;
-	if (sqlite3_column_type(q, 1) == SQLITE_NULL) {
+	if (gn_db_is_null(q, 1)) {
 		to->least_bound = to->censored++ ? fmin(to->least_bound, bound) : bound;
 		to->bounds += bound;
 		return;

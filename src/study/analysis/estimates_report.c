@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "report/export/export.h"
-#include "report/numbers.h"
-#include "study/analysis/reports.h"
+#include "report/format.h"
 #include "store/reader.h"
+#include "study/analysis/reports.h"
 #include "util/save.h"
 
 /* ---- CSV files ---- */
@@ -25,7 +25,7 @@ static void text(FILE *f, const char *s)
 static void number(FILE *f, const struct gn_study_metric *what, sqlite3_stmt *q, int column)
 {
 	fputc(',', f);
-	if (sqlite3_column_type(q, column) != SQLITE_NULL)
+	if (!gn_db_is_null(q, column))
 		fprintf(f, "%.9g", gn_metric_display_value(what, sqlite3_column_double(q, column)));
 }
 
@@ -64,11 +64,11 @@ static void difference_row(FILE *f, const struct gn_grid *g, const struct gn_stu
 	for (int i = 2; i < 5; i++)
 		number(f, what, q, i);
 	for (int i = 5; i < 7; i++)
-		if (sqlite3_column_type(q, i) == SQLITE_NULL)
+		if (gn_db_is_null(q, i))
 			fputc(',', f);
 		else
 			fprintf(f, ",%.4g", sqlite3_column_double(q, i));
-	fprintf(f, ",%s\n", (const char *)sqlite3_column_text(q, 7));
+	fprintf(f, ",%s\n", gn_db_text(q, 7));
 }
 
 static int write_estimates(const void *study, FILE *f, struct gn_err *err)
@@ -155,9 +155,8 @@ static void interval(FILE *f, double low, double high)
 
 static double shown(const struct gn_study_metric *what, sqlite3_stmt *q, int column)
 {
-	return sqlite3_column_type(q, column) == SQLITE_NULL
-		       ? NAN
-		       : gn_metric_display_value(what, sqlite3_column_double(q, column));
+	return gn_db_is_null(q, column) ? NAN
+					: gn_metric_display_value(what, sqlite3_column_double(q, column));
 }
 
 /* ---- tables ---- */
@@ -272,7 +271,7 @@ static int estimate_table(const struct section *p, unsigned group)
 static void difference_cell(FILE *f, const struct gn_study_metric *what, sqlite3_stmt *q)
 {
 	const double value = shown(what, q, 0), low = shown(what, q, 1), high = shown(what, q, 2);
-	const char *verdict = (const char *)sqlite3_column_text(q, 3);
+	const char *verdict = gn_db_text(q, 3);
 	const bool differ = !strcmp(verdict, "differ"), perhaps = !strcmp(verdict, "may differ");
 
 	if (value == 0 && isnan(low)) {

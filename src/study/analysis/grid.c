@@ -16,7 +16,7 @@
 
 static const char *copy_text(struct gn_grid *g, sqlite3_stmt *q, int column)
 {
-	const char *text = (const char *)sqlite3_column_text(q, column);
+	const char *text = gn_db_text(q, column);
 
 	return text ? gn_arena_copy(&g->arena, text, strlen(text)) : "";
 }
@@ -84,8 +84,7 @@ int gn_grid_load(sqlite3 *db, struct gn_grid *g, struct gn_err *err)
 		const size_t axis = (size_t)sqlite3_column_int64(q, 1) - 1;
 
 		if (p && axis < g->n_axes)
-			p->values[axis] =
-				value_index(g, &g->axes[axis], (const char *)sqlite3_column_text(q, 2));
+			p->values[axis] = value_index(g, &g->axes[axis], gn_db_text(q, 2));
 	}
 	return r ? r : load_sizes(db, g, err);
 }

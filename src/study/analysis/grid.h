@@ -5,7 +5,6 @@
 #define GN_STUDY_ANALYSIS_GRID_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 #include "util/arena.h"
 #include "util/err.h"

@@ -6,7 +6,6 @@
 #include "store/reader.h"
 #include "study/analysis/coverage.h"
 #include "study/analysis/reports.h"
-#include "study/tables.h"
 #include "util/save.h"
 
 /* Larger studies get no charts in the HTML report; estimates.csv and study.db have their data. */

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "study/analysis/metrics.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "store/reader.h"
-#include "util/util.h"
 
 const char *const gn_metric_groups[GN_METRIC_GROUPS] = {
 	[GN_GROUP_SPREAD] = "Time until 50, 90, 99 and 100 % of the nodes are informed of an event:",
@@ -97,7 +95,7 @@ int gn_metrics_load(sqlite3 *db, struct gn_study_metric **ret, size_t *ret_n, st
 		GN_EACH_ROW (q, db, keys, GN_ROW(gn_text(key), gn_text(expected_if)), r, err) {
 			struct gn_study_metric *m = GN_APPEND(*ret, *ret_n, cap);
 
-			*m = describe((const char *)sqlite3_column_text(q, 0));
+			*m = describe(gn_db_text(q, 0));
 			m->constant = sqlite3_column_int(q, 1) && !m->expected_if;
 			m->value = sqlite3_column_double(q, 2);
 		}

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Draws the plots of a study: the growth plots, and the estimates against a varied key. */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -9,11 +8,11 @@
 #include "store/reader.h"
 #include "study/analysis/coverage.h"
 #include "study/analysis/fit.h"
-#include "study/statistics.h"
 #include "study/analysis/reports.h"
+#include "study/statistics.h"
 #include "study/tables.h"
 
-/* gnuplot helpers for plots with several panels that share one set of lines and one legend. */
+/* ---- panels that share one set of lines and one legend ---- */
 
 enum { NAME_COLUMNS = 34 };
 
@@ -59,7 +58,7 @@ static void panel_legend(struct gn_plot_script *figure, double left,
 	fputc('\n', f);
 }
 
-/* Plots the estimates of a study against a varied key, with one panel per metric. */
+/* ---- estimates against a varied key, with one panel per metric ---- */
 
 #define AXIS_CHARS 28 /* characters that fit side by side along an axis */
 
@@ -76,8 +75,6 @@ struct drawing {
 	const struct gn_study_metric *metrics; /* only the metrics that are not constant */
 	size_t n;
 };
-
-/* ---- data ---- */
 
 /* Write the data block "$d<metric>_<line>": x, mean, low, high, and whether any run is censored. */
 static int line_data(const struct drawing *d, size_t metric, uint32_t line, struct gn_err *err)
@@ -105,8 +102,6 @@ static int line_data(const struct drawing *d, size_t metric, uint32_t line, stru
 	fputs("NaN NaN NaN NaN NaN\nend_of_data\n", d->f);
 	return r;
 }
-
-/* ---- panels ---- */
 
 /* Return the distinct x values in ascending order. The caller frees them. */
 static double *find_values(const struct drawing *d, size_t *ret_n)
@@ -242,8 +237,6 @@ static int draw(struct drawing *d, size_t rows, double width, struct gn_err *err
 	return 0;
 }
 
-/* ---- files ---- */
-
 static int draw_file(struct drawing d, const char *dir, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/figures/%s", dir, d.lines->file);
@@ -288,7 +281,7 @@ static int draw_estimates(const struct gn_analyzed_study *s, const char *dir, st
 	return r;
 }
 
-/* Draws the growth plots of a study from study.db: one that compares all series, and one for each series. */
+/* ---- growth: data and axes ---- */
 
 static double log_log_of(double n)
 {
@@ -305,8 +298,6 @@ static const struct axis {
 	{ "N, on a scale of log N", log10, "(log10($1))", "(x*log(10))" },
 	{ "N, on a scale of log log N", log_log_of, "(log(log($1)))", "exp(x)" },
 };
-
-/* ---- data ---- */
 
 /* Write the gnuplot data block "$<name><series>_<number>" with the rows of @sql for ?1 = @series and ?2 =
  * @number. */
@@ -361,8 +352,6 @@ static int coverage_data(struct drawing *d, int64_t series, struct gn_err *err)
 	fputs("NaN NaN NaN\nend_of_data\n", d->f);
 	return r;
 }
-
-/* ---- panels ---- */
 
 /* Put tics at powers of ten, and also at 2 and 5 if the range is less than two decades. */
 static void n_axis(struct drawing *d, const struct axis *axis, double low, double high)
@@ -421,7 +410,7 @@ static const char *color(size_t i)
 	return gn_plot_palette[i % GN_PLOT_COLORS];
 }
 
-/* ---- all series ---- */
+/* ---- growth: all series in one plot ---- */
 
 struct series {
 	int64_t id;
@@ -472,7 +461,7 @@ static int draw_all_series(struct drawing *d, const struct series *s, size_t n, 
 	return r;
 }
 
-/* ---- one series ---- */
+/* ---- growth: one series ---- */
 
 /* Define the fitted laws of one quantile as gnuplot functions of ln N. */
 static int define_laws(struct drawing *d, int64_t series, int quantile, struct gn_err *err)
@@ -483,7 +472,7 @@ static int define_laws(struct drawing *d, int64_t series, int quantile, struct g
 	GN_EACH_ROW (q, d->db, "SELECT law, a, b FROM fit WHERE series = ? AND quantile = ?",
 		     GN_ROW(gn_integer(series), gn_integer(quantile)), r, err)
 		for (int law = 0; law <= GN_LAW_LOG_LOG; law++)
-			if (!strcmp((const char *)sqlite3_column_text(q, 0), gn_law_names[law]))
+			if (!strcmp(gn_db_text(q, 0), gn_law_names[law]))
 				fprintf(d->f, "law%d_%d(l) = %.9g + %.9g * %s\n", law, quantile,
 					sqlite3_column_double(q, 1), sqlite3_column_double(q, 2),
 					(const char *[]){ "l", "sqrt(l)", "log(l)" }[law]);
@@ -624,8 +613,8 @@ static int draw_growth(sqlite3 *db, const char *dir, struct gn_err *err)
 	int r = 0;
 
 	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
-		*GN_APPEND(s, n, cap) = (struct series){ sqlite3_column_int64(q, 0),
-							 gn_strdup((const char *)sqlite3_column_text(q, 1)) };
+		*GN_APPEND(s, n, cap) =
+			(struct series){ sqlite3_column_int64(q, 0), gn_strdup(gn_db_text(q, 1)) };
 	if (!r && n)
 		r = draw_growth_file(db, all, s, n, true, err);
 	for (size_t i = 0; i < n; i++) {

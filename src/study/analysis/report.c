@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes report.md, the human-readable report of a study, and its conclusions for the terminal, from the
  * tables in study.db. */
-#include <math.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 #include "store/reader.h"
+#include "study/analysis/reports.h"
 #include "study/analysis/verdict.h"
 #include "study/statistics.h"
-#include "study/analysis/reports.h"
 #include "study/tables.h"
 
-/* The part of a study's report that states which gossipnet builds made the runs. */
+/* ---- the builds that made the runs ---- */
 
 enum { POINTS_LISTED = 8 };
 
@@ -58,7 +56,7 @@ static int write_builds(sqlite3 *db, const struct gn_grid *g, FILE *f, struct gn
 		     "SELECT version, count(*), count(DISTINCT point), count(*) OVER () FROM " RUNS
 		     " GROUP BY version ORDER BY version",
 		     GN_NO_ARGS, r, err) {
-		const char *version = (const char *)sqlite3_column_text(q, 0);
+		const char *version = gn_db_text(q, 0);
 		const int runs = sqlite3_column_int(q, 1), points = sqlite3_column_int(q, 2);
 		const bool mixed = sqlite3_column_int(q, 3) > 1;
 
@@ -82,6 +80,8 @@ static int write_builds(sqlite3 *db, const struct gn_grid *g, FILE *f, struct gn
 	return r;
 }
 
+/* ---- queries and cells ---- */
+
 struct report {
 	sqlite3 *db;
 	FILE *f;
@@ -90,8 +90,6 @@ struct report {
 };
 
 #define NAME GN_SERIES_NAME
-
-/* ---- helpers ---- */
 
 /* Call @row for each row of @sql, with ?1 bound to @id. Nothing happens after a query has failed. */
 static void each(struct report *r, const char *sql, int64_t id, void (*row)(struct report *, sqlite3_stmt *))
@@ -102,13 +100,13 @@ static void each(struct report *r, const char *sql, int64_t id, void (*row)(stru
 
 static void column_text(struct report *r, sqlite3_stmt *q, int column)
 {
-	gn_study_report_text(r->f, (const char *)sqlite3_column_text(q, column));
+	gn_study_report_text(r->f, gn_db_text(q, column));
 }
 
 /* Print a number, or "-" for NULL. */
 static void number(struct report *r, sqlite3_stmt *q, int column, const char *format)
 {
-	if (sqlite3_column_type(q, column) == SQLITE_NULL)
+	if (gn_db_is_null(q, column))
 		fputc('-', r->f);
 	else
 		fprintf(r->f, format, sqlite3_column_double(q, column));
@@ -124,7 +122,7 @@ static void cell(struct report *r, sqlite3_stmt *q, int column, const char *form
 static void cell_with_error(struct report *r, sqlite3_stmt *q, int column)
 {
 	cell(r, q, column, "%.2f");
-	if (sqlite3_column_type(q, column + 1) != SQLITE_NULL)
+	if (!gn_db_is_null(q, column + 1))
 		fprintf(r->f, " ± %.2f", sqlite3_column_double(q, column + 1));
 }
 
@@ -161,8 +159,8 @@ static const char verdicts_sql[] =
 
 static void verdict(struct report *r, sqlite3_stmt *q)
 {
-	fputs((const char *)sqlite3_column_text(q, 0), r->f);
-	if (sqlite3_column_type(q, 1) != SQLITE_NULL)
+	fputs(gn_db_text(q, 0), r->f);
+	if (!gn_db_is_null(q, 1))
 		interval(r, q, 1);
 }
 
@@ -183,7 +181,7 @@ static void verdict_row(struct report *r, sqlite3_stmt *q)
 static void sentence(struct report *r, sqlite3_stmt *q)
 {
 	fprintf(r->f, "  - T%d: %s", sqlite3_column_int(q, 3), sqlite3_column_text(q, 4));
-	if (sqlite3_column_type(q, 5) != SQLITE_NULL)
+	if (!gn_db_is_null(q, 5))
 		fprintf(r->f, "; %s", sqlite3_column_text(q, 5));
 	fputc('\n', r->f);
 }
@@ -281,7 +279,7 @@ static void agreement_cell(struct report *r, sqlite3_stmt *q, int column)
 	number(r, q, column, "%.2f");
 	fputs(" / ", r->f);
 	number(r, q, column + 1, "%.2f");
-	if (sqlite3_column_type(q, column + 2) != SQLITE_NULL)
+	if (!gn_db_is_null(q, column + 2))
 		fprintf(r->f, " (p %.2g)%s", sqlite3_column_double(q, column + 2), mark);
 }
 
@@ -360,7 +358,7 @@ static void size_row(struct report *r, sqlite3_stmt *q)
 	for (int i = 0; i < 4; i++)
 		cell_with_error(r, q, 2 + 2 * i);
 	fputs(" | ", r->f);
-	if (sqlite3_column_type(q, 10) != SQLITE_NULL)
+	if (!gn_db_is_null(q, 10))
 		fprintf(r->f, "%s", sqlite3_column_text(q, 10));
 	fputs(" |\n", r->f);
 }
@@ -420,7 +418,7 @@ static void window_row(struct report *r, sqlite3_stmt *q)
 		(long long)sqlite3_column_int64(q, 1));
 	for (int i = 2; i < 18; i += 4) {
 		cell(r, q, i, "%.2f");
-		if (sqlite3_column_type(q, i) != SQLITE_NULL)
+		if (!gn_db_is_null(q, i))
 			interval(r, q, i + 1);
 		cell(r, q, i + 3, "%.2f");
 	}
@@ -541,21 +539,21 @@ int gn_study_write_report(const struct gn_analyzed_study *s, FILE *f, struct gn_
 /* Only the verdict "log N" stands without its finding; the others claim less than their names say. */
 static void verdict_line(struct report *r, sqlite3_stmt *q)
 {
-	const char *finding = (const char *)sqlite3_column_text(q, 4);
+	const char *finding = gn_db_text(q, 4);
 	const char *end = strstr(finding, GN_VERDICT_DETAILS);
 
 	fprintf(r->f, "  T%-4d ", sqlite3_column_int(q, 3));
 	verdict(r, q);
-	if (strcmp((const char *)sqlite3_column_text(q, 0), gn_law_names[GN_LAW_LOG]))
+	if (strcmp(gn_db_text(q, 0), gn_law_names[GN_LAW_LOG]))
 		fprintf(r->f, ": %.*s", end ? (int)(end - finding) : (int)strlen(finding), finding);
-	if (sqlite3_column_type(q, 5) != SQLITE_NULL)
+	if (!gn_db_is_null(q, 5))
 		fprintf(r->f, "\n        %s", sqlite3_column_text(q, 5));
 	fputc('\n', r->f);
 }
 
 static void verdict_lines(struct report *r, sqlite3_stmt *q)
 {
-	GN_CLEANUP(gn_free_p) char *name = gn_printable((const char *)sqlite3_column_text(q, 1), 200);
+	GN_CLEANUP(gn_free_p) char *name = gn_printable(gn_db_text(q, 1), 200);
 
 	if (sqlite3_column_int(q, 4) == 1)
 		fputs("growth with N (95 % interval of lambda, which is 1 for log N and 0 for log log N):\n",
@@ -567,7 +565,7 @@ static void verdict_lines(struct report *r, sqlite3_stmt *q)
 
 static void line(struct report *r, sqlite3_stmt *q)
 {
-	if (sqlite3_column_type(q, 0) != SQLITE_NULL)
+	if (!gn_db_is_null(q, 0))
 		fprintf(r->f, "%s\n", sqlite3_column_text(q, 0));
 }
 

@@ -3,10 +3,7 @@
 
 #include <math.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
-
-#include "util/util.h"
 
 /* Return chi-squared per degree of freedom, but at least 1. */
 static double overdispersion(const struct gn_line *l, size_t n, unsigned parameters)

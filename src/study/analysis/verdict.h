@@ -20,8 +20,6 @@
 #ifndef GN_STUDY_ANALYSIS_VERDICT_H
 #define GN_STUDY_ANALYSIS_VERDICT_H
 
-#include <stdbool.h>
-
 #include "study/analysis/fit.h"
 
 /* Excess chi-squared over the best-fitting curve at which a growth law is rejected; equals four standard

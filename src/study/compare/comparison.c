@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "metrics/derive.h"
 #include "store/curves.h"
 #include "store/directory.h"
-#include "metrics/derive.h"
 
 static void side_done(struct gn_compared_side *s)
 {
@@ -162,7 +162,7 @@ static int add_subjects(struct gn_compared_side *s, size_t run, sqlite3 *db, con
 	int r = 0;
 
 	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err) {
-		const char *name = (const char *)sqlite3_column_text(q, 0);
+		const char *name = gn_db_text(q, 0);
 		struct gn_compared_subject *subject =
 			add_subject(s, name ? name : "", sqlite3_column_int(q, 1));
 
@@ -202,8 +202,7 @@ static int add_service(struct gn_compared_side *s, size_t run, sqlite3 *db, stru
 	if (!r)
 		r = add_subjects(s, run, db,
 				 "SELECT name, 0 FROM client UNION SELECT name, 0 FROM state_source", err);
-	if (!r && sqlite3_exec(db, name_by_node, NULL, NULL, NULL))
-		r = gn_db_error(db, err);
+	r = r ? r : gn_db_script(db, name_by_node, err);
 	return r ? r : add_subjects(s, run, db, "SELECT name, nodes > 5 FROM client", err);
 }
 

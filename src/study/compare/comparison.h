@@ -4,11 +4,8 @@
 #ifndef GN_STUDY_COMPARE_COMPARISON_H
 #define GN_STUDY_COMPARE_COMPARISON_H
 
-#include <stdbool.h>
-#include <stdio.h>
-
 #include "metrics/totals.h"
-#include "report/numbers.h"
+#include "report/format.h"
 #include "report/plot/comparison.h"
 #include "report/settings.h"
 #include "study/statistics.h"

@@ -4,7 +4,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 
 /* A pass must exclude a regression of twice the limit, or of the limit plus this. Demanding that the interval
  * end at the limit itself would leave most comparisons of equal results without a verdict. */

@@ -14,9 +14,6 @@
 #ifndef GN_STUDY_COMPARE_COSTS_H
 #define GN_STUDY_COMPARE_COSTS_H
 
-#include <stdbool.h>
-#include <stdio.h>
-
 #include "study/compare/comparison.h"
 #include "study/interval.h"
 

@@ -4,10 +4,10 @@
 #include <math.h>
 #include <string.h>
 
+#include "report/html_template.h"
+#include "report/json.h"
 #include "util/save.h"
 #include "util/text.h"
-#include "report/json.h"
-#include "report/html_template.h"
 
 struct report_data {
 	const struct gn_comparison *c;

@@ -6,7 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 
 #define MAY_DIFFER 0.05 /* p-value below which the verdict is "may differ" */
 

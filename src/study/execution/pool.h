@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Local worker processes of a study or a hunt. Each executes one run at a time, and one of them also performs
- * a study's final analysis. A worker receives requests over a socket and dies with its parent. This module
- * also distributes the runs of a study over the local CPU cores.
- */
+/* Distributes the runs of a study or a hunt over local worker processes. A worker receives one request at
+ * a time over a socket, for a run or for a study's final analysis, and dies with its parent. */
 #ifndef GN_STUDY_EXECUTION_POOL_H
 #define GN_STUDY_EXECUTION_POOL_H
 
@@ -35,8 +32,6 @@ int gn_study_worker_collect_analysis(struct gn_study_worker *w, struct gn_err *e
 
 /* Kill the @n @workers, even if they are busy, and remove any partial files of an interrupted analysis. */
 void gn_study_workers_stop(struct gn_study_worker *workers, uint32_t n);
-
-/* Executes the runs of a study in parallel on the CPU cores of the local machine. */
 
 enum { GN_STUDY_WORKERS_MAX = 256 };
 

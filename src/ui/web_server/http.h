@@ -9,13 +9,10 @@
 #ifndef GN_UI_WEB_SERVER_HTTP_H
 #define GN_UI_WEB_SERVER_HTTP_H
 
-#include <stdbool.h>
-
 #include "util/err.h"
 #include "util/http_server.h"
 
 /* The listening TCP socket of the web UI, as selected by the option --listen. */
-
 struct gn_listener {
 	int fd;
 	bool loopback;	/* reachable only from this machine */
@@ -25,8 +22,6 @@ struct gn_listener {
 
 /* By default, the web UI tries GN_LISTEN_PORTS consecutive TCP ports, starting at GN_LISTEN_PORT. */
 enum { GN_LISTEN_PORT = 4040, GN_LISTEN_PORTS = 20 };
-
-/* HTTP access control of the web UI: token, Host header and same-origin checks. */
 
 enum { GN_TOKEN_DIGITS = 32 }; /* length of an access token, in hexadecimal digits */
 

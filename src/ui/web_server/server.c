@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "ui/web_server/server.h"
 
-#include <fcntl.h>
 #include <glob.h>
 #include <jansson.h>
-#include <limits.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -19,62 +17,16 @@
 #include "report/report.h"
 #include "store/reader.h"
 #include "ui/observed_run.h"
+#include "ui/web_server/browser.h"
 #include "ui/web_server/http.h"
 #include "util/log.h"
 #include "util/privileges.h"
 #include "util/spawn.h"
 
-/* ---- opening a URL in the web browser of the desktop user, also under sudo ---- */
-
-/* Read a URL from standard input and open it with xdg-open. If the server fails to start, no URL arrives. */
-static void open_url(void)
-{
-	const struct gn_spawn_options o = { .name = "xdg-open",
-					    .new_session = true,
-					    .stdio = GN_STDIO_ALL_NULL };
-	char url[512] = "";
-
-	if (read(STDIN_FILENO, url, sizeof(url) - 1) > 0 && !gn_switch_to_sudo_user(NULL) && geteuid())
-		gn_spawn_program(&o, (const char *[]){ "xdg-open", url, NULL }, NULL);
-}
-
-/*
- * Start a helper process that waits for a URL and opens it in the user's web browser, never as root. Call
- * this before dropping privileges. Return: the pipe to write the URL to, or -1 if there is no graphical
- * display.
- */
-static int start_browser_launcher(void)
-{
-	int pipes[] = { -1, -1, -1 };
-	const struct gn_spawn_options o = { .name = "the browser launcher",
-					    .stdio = (int[]){ GN_STDIO_PIPE, GN_STDIO_INHERIT,
-							      GN_STDIO_INHERIT },
-					    .ret_pipes = pipes };
-
-	/* a text-mode browser would take over the terminal */
-	if (!getenv("DISPLAY") && !getenv("WAYLAND_DISPLAY"))
-		return -1;
-	const pid_t child = gn_spawn(&o, NULL);
-
-	if (!child) {
-		/* a double fork, so that the server has no child to reap */
-		if (!gn_spawn(&(struct gn_spawn_options){ .name = o.name }, NULL))
-			open_url();
-		_exit(0);
-	}
-	if (child > 0)
-		gn_reap(child);
-	return pipes[STDIN_FILENO];
-}
-
 /* ---- the index of runs ---- */
 
-/*
- * The web UI's index of running networks and of the results below results/. Each entry has an address that
- * identifies it in URLs. The address is NAME/RUN for the directory results/NAME/RUN. For a running network
- * that writes its results elsewhere, it is the name of the control socket.
- */
-
+/* A run has an address that identifies it in URLs: NAME/RUN for the directory results/NAME/RUN, or the
+ * name of the control socket for a running network that writes its results elsewhere. */
 #define RESULTS "results"
 
 enum { RESULTS_MAX = 1000, WAIT_MS = 2000 };
@@ -456,7 +408,7 @@ static int drop_privileges(const struct view *v, struct gn_err *err)
 
 /* ---- the command ---- */
 
-/* @browser is the pipe from start_browser_launcher(), or -1. */
+/* @browser is the pipe from gn_browser_launcher_start(), or -1. */
 static void announce_url(const struct gn_web *w, int browser)
 {
 	gn_progress_clear(stdout); /* the status line of `run --view` */
@@ -484,7 +436,7 @@ static int find_run(struct view *v, const struct gn_view_options *o, struct gn_e
 static int open_and_serve(struct view *v, struct gn_web *w, const struct gn_view_options *o,
 			  struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int browser = o->no_open ? -1 : start_browser_launcher();
+	GN_CLEANUP(gn_close_p) int browser = o->no_open ? -1 : gn_browser_launcher_start();
 	int r = drop_privileges(v, err);
 
 	if (r == 0 && o->parent)

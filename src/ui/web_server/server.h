@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * `gossipnet view`: a web server that displays running and finished runs in a browser. This module also opens
- * the server's URL in the user's browser.
- */
+/* `gossipnet view`: a web server that displays running and finished runs. To barely affect a run, it is a
+ * separate process, reads only the new rows of run.db, and limits its own CPU time. */
 #ifndef GN_UI_WEB_SERVER_SERVER_H
 #define GN_UI_WEB_SERVER_SERVER_H
-
-#include <stdbool.h>
 
 #include "util/err.h"
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "report/numbers.h"
+#include "report/format.h"
 #include "report/plot/plot.h"
 #include "util/rand.h"
 

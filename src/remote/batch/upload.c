@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Uploads files to a remote machine, in particular the running executable with its libraries. */
-#include "remote/batch/self.h"
+#include "remote/batch/upload.h"
 
 #include <dlfcn.h>
 #include <limits.h>
@@ -47,11 +46,7 @@ void gn_upload_done(struct gn_upload *u)
 	gn_script_done(&u->unpack);
 }
 
-/*
- * A static executable could not load protocol plugins. An executable that is started through the dynamic
- * loader has the loader as its /proc/self/exe, which live runs execute. So the uploaded copy is patched to
- * refer to the loader and the libraries that are uploaded with it.
- */
+/* ---- the running executable ---- */
 
 /* Space that is reserved for the patched paths, so that nothing in the ELF file has to move. */
 static const struct paths {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include "report/history.h"
+#include "report/past.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "store/actions.h"

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "util/util.h"
-#include "report/numbers.h"
+#include "report/format.h"
 
 static void durations(GN_UNUSED void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Tests of the membership part of the summary: outages, false alarms, and live members that are not
+/* Tests of the membership part of the summary: absences, false alarms, and live members that are not
  * considered alive. */
 #include "unit/store/sample.h"
 
@@ -17,7 +17,7 @@ static char *summary(const struct place *p)
 
 	assert_non_null(f);
 	assert_int_equal(gn_run_open(p->db, &db, &err), 0);
-	if (gn_outages_print(db, f, &err))
+	if (gn_detection_print(db, f, &err))
 		fail_msg("%s", err.text);
 	sqlite3_close(db);
 	fclose(f);
@@ -38,8 +38,8 @@ static struct gn_value ms(int64_t t)
 	return t < 0 ? GN_NULL : gn_integer(t * (int64_t)GN_MSEC);
 }
 
-static void outage(struct gn_store *s, const char *what, uint32_t node, int64_t t, int64_t until, int changed,
-		   int64_t suspected, int64_t first, int64_t all, int64_t back)
+static void absence(struct gn_store *s, const char *what, uint32_t node, int64_t t, int64_t until,
+		    int changed, int64_t suspected, int64_t first, int64_t all, int64_t back)
 {
 	gn_store_row(s, GN_TABLE_DETECTION,
 		     GN_ROW(gn_text(what), gn_id(node), ms(t), ms(until), gn_integer(4), gn_integer(changed),
@@ -61,14 +61,14 @@ static struct gn_store *members(const struct place *p, uint32_t n)
 	return s;
 }
 
-static void each_outage(void **state)
+static void each_absence(void **state)
 {
 	const struct place *p = *state;
 	struct gn_store *s = members(p, 5);
 
-	outage(s, "kill", 3, 5000, -1, 4, 1200, 5100, 5900, -1);
-	outage(s, "pause", 2, 6000, 7000, 0, 800, -1, -1, 300);
-	outage(s, "partition", GN_NONE, 20000, 30000, 3, 1000, 4000, -1, 2500);
+	absence(s, "kill", 3, 5000, -1, 4, 1200, 5100, 5900, -1);
+	absence(s, "pause", 2, 6000, 7000, 0, 800, -1, -1, 300);
+	absence(s, "partition", GN_NONE, 20000, 30000, 3, 1000, 4000, -1, 2500);
 	false_alarm(s, 1, 0);
 	false_alarm(s, 0, 2);
 	false_alarm(s, 0, 1);
@@ -87,14 +87,14 @@ static void each_outage(void **state)
 }
 
 /* Seven of the 12 kills are never detected by all members, so the median of that time is "never". */
-static void many_outages(void **state)
+static void many_absences(void **state)
 {
 	const struct place *p = *state;
 	struct gn_store *s = members(p, 5);
 
 	for (int i = 0; i < 12; i++)
-		outage(s, "kill", 0, 1000 * i, 1000 * i + 500, 4, 100 * i, 1000, i < 5 ? 2000 + i : -1, 10);
-	outage(s, "leave", 1, 20000, -1, 4, 10, 10, 20, -1);
+		absence(s, "kill", 0, 1000 * i, 1000 * i + 500, 4, 100 * i, 1000, i < 5 ? 2000 + i : -1, 10);
+	absence(s, "leave", 1, 20000, -1, 4, 10, 10, 20, -1);
 	finish(s);
 	char *text = summary(p);
 
@@ -122,8 +122,8 @@ static void protocols_without_members(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(each_outage),
-		TEST(many_outages),
+		TEST(each_absence),
+		TEST(many_absences),
 		TEST(protocols_without_members),
 	};
 

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Reconstructs the state of a finished run's network at any time, by reloading its topology file and
- * replaying the scheduled and interactive actions on its links and nodes. */
-#ifndef GN_REPORT_HISTORY_H
-#define GN_REPORT_HISTORY_H
+/*
+ * Reconstructs the state of a finished run's network at any time, by reloading its topology file and
+ * replaying the scheduled and interactive actions on its links and nodes. run.db records who informed
+ * whom, but not the delays and faults on the path. The replay also works for results of earlier versions,
+ * and loads no plugin.
+ */
+#ifndef GN_REPORT_PAST_H
+#define GN_REPORT_PAST_H
 
 #include <sqlite3.h>
 
-#include "topo/schedule/active_faults.h"
 #include "topo/paths.h"
+#include "topo/schedule/active_faults.h"
 #include "util/arena.h"
 
 /* A fault that was in effect from @begin to @end, in ns since the start of the run. */

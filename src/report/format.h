@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Formatting durations, sizes, rates and untrusted text for display, and computing medians. */
-#ifndef GN_REPORT_NUMBERS_H
-#define GN_REPORT_NUMBERS_H
+/* Formats durations, sizes, rates and untrusted text for display. */
+#ifndef GN_REPORT_FORMAT_H
+#define GN_REPORT_FORMAT_H
 
+#include <sqlite3.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -26,15 +27,11 @@ const char *gn_bytes(char out[GN_NUMBER_MAX], double bytes);
 /* Format a bit rate, such as "1.5 Mbit/s". Return: @out. */
 const char *gn_bit_rate(char out[GN_NUMBER_MAX], double bps);
 
+/* Format the fraction in a column of @q, such as "12.5 %". Return: @out, or "-" for NULL. */
+const char *gn_percent_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column);
+
 /* Format a double with the fewest digits that parse back to the same value; 5 becomes "5.0". Return: @out. */
 const char *gn_format_exact(char out[GN_NUMBER_MAX], double value);
-
-/* Sort the @n > 0 @values and return their median; for an even @n, the mean of the two middle values. */
-double gn_median(int64_t *values, size_t n);
-
-/* Sort the @n > 0 time @values, in which INT64_MAX stands for "never", and return their median. The result
- * is INT64_MAX if either of the middle values is INT64_MAX. */
-int64_t gn_median_time(int64_t *values, size_t n);
 
 /**
  * gn_printable() - copy untrusted text for display on one line; control characters and invalid UTF-8
@@ -56,5 +53,10 @@ int gn_text_columns(const char *text);
 /* Print the lines of @text, and break those that are longer than @columns at spaces. The continuation of a
  * table's row begins under its last column. */
 void gn_print_wrapped(const char *text, int columns, FILE *f);
+
+static inline const char *gn_plural(uint64_t n)
+{
+	return n == 1 ? "" : "s";
+}
 
 #endif

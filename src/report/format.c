@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "report/numbers.h"
+#include "report/format.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "util/alloc.h"
+#include "store/reader.h"
 #include "util/printable.h"
-#include "util/util.h"
 
 /* Return the number of decimals for four significant digits: 1.234, 12.34, 123.4. */
 static int decimals(double value)
@@ -64,6 +61,12 @@ const char *gn_bit_rate(char out[GN_NUMBER_MAX], double bps)
 	return scaled(out, bps, "bit/s");
 }
 
+const char *gn_percent_at(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column)
+{
+	snprintf(out, GN_NUMBER_MAX, "%.1f %%", 100 * sqlite3_column_double(q, column));
+	return gn_db_is_null(q, column) ? "-" : out;
+}
+
 const char *gn_format_exact(char out[GN_NUMBER_MAX], double value)
 {
 	int digits = 15;
@@ -106,26 +109,6 @@ char *gn_printable_in(char *out, const char *text, size_t columns)
 char *gn_printable(const char *text, size_t columns)
 {
 	return gn_printable_in(gn_alloc(strlen(text) + sizeof(ellipsis), 1), text, columns);
-}
-
-static int compare(const void *a, const void *b)
-{
-	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
-double gn_median(int64_t *values, size_t n)
-{
-	qsort(values, n, sizeof(*values), compare);
-	return ((double)values[(n - 1) / 2] + (double)values[n / 2]) / 2;
-}
-
-int64_t gn_median_time(int64_t *values, size_t n)
-{
-	const double m = gn_median(values, n);
-
-	return values[n / 2] == INT64_MAX ? INT64_MAX : (int64_t)(m + 0.5);
 }
 
 int gn_text_columns(const char *text)

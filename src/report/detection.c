@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: MIT */
-/* The membership part of a run's summary: how quickly outages were detected, and which members were
+/* The membership part of a run's summary: how quickly absences were detected, and which members were
  * falsely suspected. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "report/format.h"
+#include "report/median.h"
+#include "report/report.h"
 #include "store/reader.h"
 #include "util/printable.h"
-#include "report/numbers.h"
-#include "report/report.h"
 
-enum { OUTAGES_SHOWN = 10, NAMES_SHOWN = 5, NAME_COLUMNS = 64, TIMES = 4 };
+enum { ABSENCES_SHOWN = 10, NAMES_SHOWN = 5, NAME_COLUMNS = 64, TIMES = 4 };
 
 /* A row of the table "detection". */
-struct outage {
+struct absence {
 	char *name;	      /* "n7 killed at 5.000 s for 12.00 s" */
 	int kind;	      /* index into kinds[] */
 	int64_t changed, all; /* beliefs that changed to dead or left, and all beliefs */
 	int64_t times[TIMES]; /* suspected, first, all, back; INT64_MAX: never */
 };
 
-struct outages {
-	struct outage *all;
+struct absences {
+	struct absence *all;
 	size_t n, cap;
 };
 
@@ -34,14 +34,14 @@ static const struct {
 	{ "partition", "partition", "partitions" },
 };
 
-static void outages_done(struct outages *a)
+static void absences_done(struct absences *a)
 {
 	for (size_t i = 0; i < a->n; i++)
 		free(a->all[i].name);
 	free(a->all);
 }
 
-/* ---- outages ---- */
+/* ---- absences ---- */
 
 static int kind_of(const char *what)
 {
@@ -52,7 +52,7 @@ static int kind_of(const char *what)
 	return kind;
 }
 
-char *gn_outage_text(const char *what, const char *node, int64_t t)
+char *gn_absence_text(const char *what, const char *node, int64_t t)
 {
 	char *text = gn_format("%s%s%s at %s", node ? node : "", node ? " " : "", kinds[kind_of(what)].done,
 			       GN_DURATION(t));
@@ -64,16 +64,16 @@ char *gn_outage_text(const char *what, const char *node, int64_t t)
 static char *name_of(sqlite3_stmt *q, const char *what)
 {
 	const int64_t t = sqlite3_column_int64(q, 2);
-	GN_CLEANUP(gn_free_p) char *text = gn_outage_text(what, gn_db_text(q, 1), t);
+	GN_CLEANUP(gn_free_p) char *text = gn_absence_text(what, gn_db_text(q, 1), t);
 
 	if (gn_db_is_null(q, 3))
 		return gn_steal_ptr(&text);
 	return gn_format("%s for %s", text, GN_DURATION(sqlite3_column_int64(q, 3)));
 }
 
-static int read_outages(sqlite3 *db, struct outages *a, struct gn_err *err)
+static int read_absences(sqlite3 *db, struct absences *a, struct gn_err *err)
 {
-	/* If there are more than OUTAGES_SHOWN, those that were detected last come first. */
+	/* If there are more than ABSENCES_SHOWN, those that were detected last come first. */
 	static const char sql[] =
 		"SELECT coalesce(d.what, ''), n.name, d.t_ns, d.until_ns - d.t_ns, d.changed, d.beliefs,"
 		" d.suspected_ns, d.first_ns, d.t100_ns, d.back_ns"
@@ -82,7 +82,7 @@ static int read_outages(sqlite3 *db, struct outages *a, struct gn_err *err)
 	int r = 0;
 
 	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
-		*GN_APPEND(a->all, a->n, a->cap) = (struct outage){
+		*GN_APPEND(a->all, a->n, a->cap) = (struct absence){
 			.name = name_of(q, gn_db_text(q, 0)),
 			.kind = kind_of(gn_db_text(q, 0)),
 			.changed = sqlite3_column_int64(q, 4),
@@ -102,7 +102,7 @@ static void print_row(FILE *f, const char *name, int width, const char *changed,
 	fputc('\n', f);
 }
 
-static void print_median(FILE *f, const struct outages *a, int kind, int width)
+static void print_median(FILE *f, const struct absences *a, int kind, int width)
 {
 	GN_CLEANUP(gn_free_p) int64_t *values = gn_alloc(a->n, sizeof(*values));
 	int64_t times[TIMES];
@@ -122,9 +122,9 @@ static void print_median(FILE *f, const struct outages *a, int kind, int width)
 	print_row(f, name, width, "", times);
 }
 
-static void print_outages(FILE *f, const struct outages *a)
+static void print_absences(FILE *f, const struct absences *a)
 {
-	const size_t shown = GN_MIN(a->n, (size_t)OUTAGES_SHOWN);
+	const size_t shown = GN_MIN(a->n, (size_t)ABSENCES_SHOWN);
 	int width = (int)sizeof("median of 1000 partitions") - 1;
 	char changed[48];
 
@@ -144,7 +144,7 @@ static void print_outages(FILE *f, const struct outages *a)
 }
 
 /* With "until: informed", the run may have ended before the scheduled faults. */
-static void print_no_outage(FILE *f, sqlite3 *db)
+static void print_no_absence(FILE *f, sqlite3 *db)
 {
 	if (gn_run_meta_is(db, "ended_by", "informed"))
 		fprintf(f,
@@ -228,21 +228,21 @@ static void print_join_time(FILE *f, sqlite3 *db)
 			t < 0 ? "" : gn_duration(text, t));
 }
 
-int gn_outages_print(sqlite3 *db, FILE *f, struct gn_err *err)
+int gn_detection_print(sqlite3 *db, FILE *f, struct gn_err *err)
 {
-	GN_CLEANUP(outages_done) struct outages a = { 0 };
+	GN_CLEANUP(absences_done) struct absences a = { 0 };
 
 	if (!gn_run_meta_is(db, "beliefs", NULL))
 		return 0;
 	print_join_time(f, db);
-	const int r = read_outages(db, &a, err);
+	const int r = read_absences(db, &a, err);
 
 	if (r)
 		return r;
 	if (a.n)
-		print_outages(f, &a);
+		print_absences(f, &a);
 	else
-		print_no_outage(f, db);
+		print_no_absence(f, db);
 	print_unfinished(f, db);
 	print_false_alarms(f, db);
 	print_unknown(f, db);

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Upload of the running gossipnet executable with its shared libraries and dynamic loader, for a machine
- * that lacks them. */
-#ifndef GN_REMOTE_BATCH_SELF_H
-#define GN_REMOTE_BATCH_SELF_H
+/*
+ * Uploads files to a machine over one ssh connection, in particular gossipnet itself.
+ *
+ * A static executable could not load protocol plugins. An executable that is started through the dynamic
+ * loader has the loader as its /proc/self/exe, which live runs execute. So the uploaded copy is patched to
+ * refer to the loader and the libraries that are uploaded with it.
+ */
+#ifndef GN_REMOTE_BATCH_UPLOAD_H
+#define GN_REMOTE_BATCH_UPLOAD_H
 
 #include "remote/batch/cluster.h"
 #include "remote/job/envelope.h"
 #include "remote/machine/shell.h"
-
-/* Upload of several files to a remote machine over a single ssh connection. */
 
 /* The files of an upload and the shell commands that unpack them. Zero-initialize the struct. */
 struct gn_upload {
