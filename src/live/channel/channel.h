@@ -10,13 +10,10 @@
 #ifndef GN_LIVE_CHANNEL_CHANNEL_H
 #define GN_LIVE_CHANNEL_CHANNEL_H
 
-#include <stdbool.h>
-
-#include "util/aead.h"
-#include "util/err.h"
-#include "util/time.h"
 #include "live/channel/channel_message.h"
 #include "live/channel/pack.h"
+#include "util/aead.h"
+#include "util/time.h"
 
 struct gn_channel;
 
@@ -26,7 +23,6 @@ struct gn_channel_message {
 	uint32_t len;
 };
 
-/* Return a reader for the payload of @m. */
 static inline struct gn_unpack gn_message_payload(const struct gn_channel_message *m)
 {
 	return (struct gn_unpack){ .at = m->data, .left = m->len };
@@ -62,7 +58,6 @@ void gn_channel_set_serial(struct gn_channel *c, enum gn_serial_end end);
 /* Return whether the host's end of a serial line has received a message from the guest. */
 bool gn_channel_guest_started(const struct gn_channel *c);
 
-/* Return the channel's file descriptor, for poll(). */
 int gn_channel_fd(const struct gn_channel *c);
 
 /* Return the poll() events to wait for on the channel: POLLIN, plus POLLOUT while there is data to send. */
@@ -104,11 +99,8 @@ void gn_channel_send_acted(struct gn_channel *c, uint32_t session, int code, con
  * has closed the channel. */
 int gn_channel_flush(struct gn_channel *c, struct gn_err *err);
 
-/*
- * Write the channel's whole send queue, blocking for at most @timeout. Do not call this function on the
- * host's end of the guest's serial line: that end can keep writing only if it also reads the guest's
- * acknowledgments. Return: 0, -ETIMEDOUT or -EPIPE.
- */
+/* Write the whole send queue. Do not call this on the host's end of the serial line, which must also read the
+ * guest's acknowledgments to keep writing. Return: 0, -ETIMEDOUT or -EPIPE. */
 int gn_channel_drain(struct gn_channel *c, gn_dur timeout, struct gn_err *err);
 
 /* Get the next complete message. Return: 1; 0 if there is none yet; -EPIPE if the peer has closed the

@@ -10,13 +10,11 @@
 #ifndef GN_LIVE_CHANNEL_CHANNEL_MESSAGE_H
 #define GN_LIVE_CHANNEL_CHANNEL_MESSAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
-/*
- * The types of control channel messages, each with its payload. Different versions of gossipnet may
- * exchange these values, so only append to the list. In the payload descriptions, "strings" means a u32
- * count followed by that many strings.
- */
+/* Different versions of gossipnet may exchange these values, so only append to the list. In the payloads,
+ * "strings" means a u32 count followed by that many strings. */
 enum gn_message_type {
 	GN_MESSAGE_OTHER, /* not a message; see gn_dispatcher_on() */
 

@@ -4,8 +4,6 @@
 #ifndef GN_LIVE_CHANNEL_PACK_H
 #define GN_LIVE_CHANNEL_PACK_H
 
-#include <stdbool.h>
-
 #include "util/util.h"
 
 enum { GN_MESSAGE_MAX = 64 * 1024 }; /* bytes of payload */

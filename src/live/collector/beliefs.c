@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/collector/beliefs.h"
 
-#include <string.h>
-
 #include "store/membership/belief_rows.h"
 
 enum kind { BELIEF, MEMBER, PARTITION };

@@ -33,11 +33,8 @@ struct gn_belief_log {
 int gn_belief_log_new(const struct gn_topology *t, struct gn_store *s, struct gn_belief_log **ret);
 struct gn_belief_log *gn_belief_log_free(struct gn_belief_log *o);
 
-/*
- * Log that the member @observer changed its view of another member to @b, @t ns after the start of the
- * run. The caller must have validated the member numbers. If the observer restarts, log all its earlier
- * changes before recording the restart.
- */
+/* Log the new belief @b of @observer, @t ns after the start of the run. The member numbers must be valid. Log
+ * all earlier changes of an observer before recording its restart. */
 void gn_belief_log_add(struct gn_belief_log *o, gn_time t, uint32_t observer, const struct gn_belief *b);
 
 /* Log that the process of @member exited unexpectedly at time @t. The log @o may be NULL, which is the

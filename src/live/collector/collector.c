@@ -2,134 +2,17 @@
 #include "live/collector/collector.h"
 
 #include <fcntl.h>
-#include <math.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "gossipnet/protocol.h"
-#include "live/node/exchange/exchange.h"
-#include "live/node/gossip/streams.h"
-#include "live/node/program/output.h"
-#include "live/node/program/supervisor.h"
 #include "live/collector/states.h"
+#include "live/node/exchange/exchange.h"
+#include "live/node/program/supervisor.h"
 #include "topo/client.h"
 #include "topo/machines/protocol_clock.h"
 #include "util/printable.h"
-#include "util/util.h"
-
-enum { ARRIVED = 1 << GN_N_NOTICES }; /* a further bit in .mentions */
-
-/* Make room for @n_events events. Return: 0 or -ENOMEM. */
-static int notices_init(struct gn_notices *n, const struct gn_topology *t, uint32_t n_events)
-{
-	*n = (struct gn_notices){ .t = t };
-	if (!t->gossip.by_programs)
-		return 0;
-	n->publications = calloc(n_events + 1, sizeof(*n->publications));
-	n->mentions = calloc((size_t)n_events * t->gossip.n_members + 1, sizeof(*n->mentions));
-	if (!n->publications || !n->mentions)
-		return -ENOMEM;
-	n->n_events = n_events;
-	for (uint32_t e = 0; e < n_events; e++)
-		n->publications[e] = (struct gn_publication){ INT64_MAX, INT64_MAX, INT64_MAX, INT64_MAX };
-	return 0;
-}
-
-static uint8_t *mentions_of(const struct gn_notices *n, uint32_t event, uint32_t member)
-{
-	return &n->mentions[(size_t)event * n->t->gossip.n_members + member];
-}
-
-/* Add the record @r of type GN_RECORD_NOTICE, which @member logged @t ns after the start of the run. Return:
- * false if the record is invalid. */
-static bool notices_add(struct gn_notices *n, uint32_t member, const struct gn_record *r, int64_t t)
-{
-	if (r->notice.event >= n->n_events || member >= n->t->gossip.n_members ||
-	    r->notice.what >= GN_N_NOTICES)
-		return false;
-	struct gn_publication *p = &n->publications[r->notice.event];
-
-	if (r->notice.what == GN_NOTICE_PUBLISHER_EXITED)
-		p->exited = GN_MIN(p->exited, t);
-	else if (r->notice.what == GN_NOTICE_ORIGIN_REPORTED)
-		p->reported = GN_MIN(p->reported, t);
-	else
-		*mentions_of(n, r->notice.event, member) |= (uint8_t)(1 << r->notice.what);
-	return true;
-}
-
-/* Account for the valid arrival @a at @member. */
-static void notices_arrival(struct gn_notices *n, uint32_t member, const struct gn_arrival *a)
-{
-	if (a->event >= n->n_events)
-		return;
-	struct gn_publication *p = &n->publications[a->event];
-
-	*mentions_of(n, a->event, member) |= ARRIVED;
-	if (a->hop == 0)
-		p->began = GN_MIN(p->began, a->t);
-	else
-		p->first_arrival = GN_MIN(p->first_arrival, a->t);
-}
-
-/* Return the most telling reason in the mask @mentions, or NULL if there is nothing to explain. */
-static const char *reason_of(uint8_t mentions)
-{
-	static const char *const reasons[] = {
-		[GN_NOTICE_LATE] = "late",
-		[GN_NOTICE_EARLY] = "early",
-		[GN_NOTICE_ELSEWHERE] = "elsewhere",
-		[GN_NOTICE_UNMATCHED] = "unmatched",
-	};
-
-	if (mentions & ARRIVED)
-		return mentions >> GN_NOTICE_FLUSHED & 1 ? "flushed" : NULL;
-	for (size_t i = 0; i < GN_ARRAY_LEN(reasons); i++)
-		if (mentions >> i & 1)
-			return reasons[i];
-	return NULL;
-}
-
-static struct gn_value time_since(int64_t t, int64_t began)
-{
-	return t == INT64_MAX ? GN_NULL : gn_integer(GN_MAX(t, began) - began);
-}
-
-/* The start-up of a publishing command ends with the first sign that the command has handed the event over.
- */
-static void write_publication(const struct gn_publication *p, uint32_t event, struct gn_store *store)
-{
-	const int64_t by_origin = GN_MIN(p->exited, p->reported), first = GN_MIN(by_origin, p->first_arrival);
-
-	gn_store_row(store, GN_TABLE_PUBLICATION,
-		     GN_ROW(gn_id(event), time_since(p->exited, p->began), time_since(p->reported, p->began),
-			    time_since(first, p->began)));
-}
-
-/* Write both tables at the end of the run. */
-static void notices_write(const struct gn_notices *n, struct gn_store *store)
-{
-	for (uint32_t e = 0; e < n->n_events; e++) {
-		if (n->publications[e].began == INT64_MAX)
-			continue;
-		if (e < n->t->n_events && n->t->events[e].command)
-			write_publication(&n->publications[e], e, store);
-		for (uint32_t m = 0; m < n->t->gossip.n_members; m++) {
-			const char *reason = reason_of(*mentions_of(n, e, m));
-
-			if (reason)
-				gn_store_row(
-					store, GN_TABLE_MENTION,
-					GN_ROW(gn_id(e), gn_id(n->t->gossip.members[m]), gn_text(reason)));
-		}
-	}
-}
 
 /* Records to drain between two clock readings: about 1 ms of work. */
 enum { RECORDS_PER_CLOCK_READ = 1000 };
-
-/* Even an idle machine may stall a process for this long, regardless of the gossip period. */
-#define STALL_ALLOWANCE (50.0 * GN_MSEC)
 
 /* Return the number of events in the topology file plus the capacity for events published at run time. */
 static uint32_t max_events(const struct gn_topology *t, const struct gn_shared *shared)
@@ -178,7 +61,7 @@ int gn_collector_init(struct gn_collector *c, const struct gn_topology *t, const
 	c->living = t->gossip.n_members;
 	gn_delays_init(&c->delays, t);
 	if (!c->informed || !c->forgotten || !c->seen || !c->lifetimes || !c->published_events ||
-	    open_belief_log(c) || notices_init(&c->notices, t, events)) {
+	    open_belief_log(c) || gn_notices_init(&c->notices, t, events)) {
 		gn_collector_done(c);
 		return gn_fail(err, -ENOMEM, "out of memory while tracking %u events at %u nodes", events,
 			       t->gossip.n_members);
@@ -246,11 +129,8 @@ static void write_forgotten(const struct gn_collector *c, uint32_t event, int64_
 	gn_store_row(c->store, GN_TABLE_FORGOTTEN, GN_ROW(gn_id(event), gn_integer(t), gn_integer(members)));
 }
 
-/*
- * Account for a member that learned an event for the first time since its last start. @again: the member
- * knew the event before a restart. The member may already be dead, because its records can be read after
- * its exit.
- */
+/* Account for the first arrival since the member's last start. @again: it knew the event before a restart.
+ * The member may already be dead, because its records can be read after its exit. */
 static void learn(struct gn_collector *c, uint32_t event, uint32_t member, int64_t t, bool again)
 {
 	const struct gn_member_lifetime *state = &c->lifetimes[member];
@@ -392,7 +272,7 @@ static void handle_arrival(struct gn_collector *c, uint32_t member, const struct
 	};
 
 	mark_first(c, member, &a);
-	notices_arrival(&c->notices, member, &a);
+	gn_notices_arrival(&c->notices, member, &a);
 	if (!origin && !observed && r->arrival.transport != GN_BY_TCP)
 		record_delay(c, member, r);
 	if (origin && a.first)
@@ -571,7 +451,6 @@ static void handle_crash(struct gn_collector *c, uint32_t member, const struct g
 	gn_collector_forget(c, t);
 }
 
-/* Store a metric sample that a program reported. */
 static void handle_sample(struct gn_collector *c, uint32_t node, const struct gn_record *r)
 {
 	char name[GN_SAMPLE_NAME_MAX + 1] = "";
@@ -647,7 +526,7 @@ static void handle_record(struct gn_collector *c, uint32_t member, const struct 
 		handle_belief(c, member, r);
 		return;
 	case GN_RECORD_NOTICE:
-		c->refused += !notices_add(&c->notices, member, r, (int64_t)(r->t - c->start));
+		c->refused += !gn_notices_add(&c->notices, member, r, (int64_t)(r->t - c->start));
 		return;
 	case GN_RECORD_CALL:
 		if (r->call.peer >= c->topology->gossip.n_members || !is_plausible(c, r->t))
@@ -791,224 +670,6 @@ bool gn_collector_all_informed(const struct gn_collector *c)
 			return false;
 	}
 	return true;
-}
-
-enum { OF_GOSSIP = 1, OF_PROGRAM = 2, OF_ALL = 3, OF_MAELSTROM = 4 };
-
-#define COUNTER(field, of)                                           \
-	{                                                            \
-#field, offsetof(struct gn_counters, field), OF_##of \
-	}
-
-static const struct {
-	const char *key;
-	size_t offset;
-	int of; /* kinds of process to which the counter applies */
-} counters[] = {
-	COUNTER(datagrams_sent, GOSSIP),
-	COUNTER(datagrams_received, GOSSIP),
-	COUNTER(bytes_sent, GOSSIP),
-	COUNTER(bytes_received, GOSSIP),
-	COUNTER(malformed, GOSSIP),
-	COUNTER(send_errors, GOSSIP),
-	COUNTER(socket_drops, GOSSIP),
-	COUNTER(log_dropped, ALL),
-	COUNTER(calls, GOSSIP),
-	COUNTER(timers, GOSSIP),
-	COUNTER(informed, ALL),
-	COUNTER(ignored, GOSSIP),
-	COUNTER(packets_sent, PROGRAM),
-	COUNTER(packet_bytes_sent, PROGRAM),
-	COUNTER(lines_left_out, PROGRAM),
-	COUNTER(messages_sent, MAELSTROM),
-	COUNTER(messages_received, MAELSTROM),
-	COUNTER(messages_lost, MAELSTROM),
-	COUNTER(messages_misaddressed, MAELSTROM),
-	COUNTER(messages_invalid, MAELSTROM),
-	{ "phase_ns", offsetof(struct gn_counters, phase), OF_GOSSIP },
-	{ "timer_lateness_max_ns", offsetof(struct gn_counters, lateness_max), OF_ALL },
-};
-
-static uint64_t counter(const struct gn_counters *c, size_t i)
-{
-	const void *at = (const char *)c + counters[i].offset;
-
-	return atomic_load_explicit((const _Atomic uint64_t *)at, memory_order_relaxed);
-}
-
-/* Add a node's timer lateness to the fidelity measures. The caller skips CPU-limited nodes, whose lateness
- * is intended. */
-static void measure_lateness(const struct gn_collector *c, uint32_t member, uint64_t own[GN_LATENESS_BUCKETS],
-			     struct gn_measures *measures)
-{
-	const struct gn_counters *n = &gn_shared_slice(c->shared, member)->counters;
-	const char *name = c->topology->nodes[c->topology->gossip.members[member]].name;
-
-	gn_measure_keep_worst(&measures->of[GN_MEASURE_STALLED],
-			      (double)atomic_load_explicit(&n->stalled, memory_order_relaxed),
-			      STALL_ALLOWANCE, name);
-	if (gn_lateness_quantile(own, 50) < 0)
-		return;
-	gn_measure_keep_worst(&measures->of[GN_MEASURE_TIMER_LATENESS_NODE],
-			      (double)gn_lateness_quantile(own, 50), 0, name);
-	gn_measure_keep_worst(&measures->of[GN_MEASURE_TIMER_LATENESS_MAX],
-			      (double)atomic_load_explicit(&n->lateness_max, memory_order_relaxed), 0, name);
-}
-
-static void write_node_stats(struct gn_collector *c, uint32_t member, uint64_t all[GN_LATENESS_BUCKETS],
-			     struct gn_measures *measures)
-{
-	struct gn_counters *n = &gn_shared_slice(c->shared, member)->counters;
-	const uint32_t node = c->topology->gossip.members[member];
-	uint64_t own[GN_LATENESS_BUCKETS];
-
-	if (c->lifetimes[member].gone) /* a dead member knows no events */
-		atomic_store_explicit(&n->informed, 0, memory_order_relaxed);
-	const bool both = gn_gossips(c->topology, node) && c->topology->nodes[node].program;
-	const bool gossip = member < c->topology->gossip.n_members && gn_gossips(c->topology, node);
-	const int of = gossip			       ? OF_GOSSIP
-		       : c->topology->gossip.maelstrom ? OF_PROGRAM | OF_MAELSTROM
-						       : OF_PROGRAM;
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(counters); i++) {
-		/* `informed` is unknown for a program that does not report its events. */
-		if (!(counters[i].of & of) || (both && !gossip && counters[i].of == OF_ALL) ||
-		    (member >= c->topology->gossip.n_members && !strcmp(counters[i].key, "informed")))
-			continue;
-		gn_store_node_stat(c->store, node, counters[i].key, (int64_t)counter(n, i));
-	}
-	for (unsigned b = 0; b < GN_LATENESS_BUCKETS; b++) {
-		own[b] = atomic_load_explicit(&n->lateness[b], memory_order_relaxed);
-		all[b] += c->lifetimes[member].limited ? 0 : own[b];
-	}
-	if (!c->lifetimes[member].limited)
-		measure_lateness(c, member, own, measures);
-	const int64_t p99 = gn_lateness_quantile(own, 99);
-	const int64_t max = (int64_t)atomic_load_explicit(&n->lateness_max, memory_order_relaxed);
-
-	if (p99 < 0 || (both && !gossip))
-		return;
-	/* The upper bound of a histogram bucket may exceed the true maximum. */
-	gn_store_node_stat(c->store, node, "timer_lateness_p99_ns", GN_MIN(p99, max));
-}
-
-/* Return the sum of a counter over all nodes. */
-static double total(const struct gn_collector *c, const char *key)
-{
-	uint64_t sum = 0;
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(counters); i++) {
-		if (strcmp(counters[i].key, key))
-			continue;
-		for (uint32_t m = 0; m < c->shared->n; m++)
-			sum += counter(&gn_shared_slice(c->shared, m)->counters, i);
-	}
-	return (double)sum;
-}
-
-static bool corrupts(const struct gn_collector *c)
-{
-	const struct gn_topology *t = c->topology;
-
-	for (uint32_t d = 0; d < 2 * t->n_links; d++)
-		if (t->links[d / 2].shape[d % 2].corrupt_ppm)
-			return true;
-	return c->fields_set & GN_SHAPE_CORRUPT;
-}
-
-/* Count unintended socket drops. Sockets also drop corrupted datagrams, and a paused node's receive buffer
- * eventually overflows; the user asked for both. */
-static void measure_socket_drops(const struct gn_collector *c, struct gn_measure *ret)
-{
-	ret->value = 0;
-	for (uint32_t m = 0; m < c->shared->n; m++) {
-		struct gn_slice *s = gn_shared_slice(c->shared, m);
-
-		if (!atomic_load_explicit(&s->orders.resumed, memory_order_relaxed))
-			ret->value +=
-				(double)atomic_load_explicit(&s->counters.socket_drops, memory_order_relaxed);
-	}
-	if (corrupts(c)) {
-		ret->allowance = INFINITY;
-		ret->detail = "links corrupt datagrams";
-	}
-}
-
-double gn_collector_missing(const struct gn_collector *c, double *ret_sent)
-{
-	bool ended = c->before != NULL; /* a member was restarted */
-	double received = total(c, "datagrams_received");
-
-	*ret_sent = total(c, "datagrams_sent");
-	for (uint32_t m = 0; m < c->topology->gossip.n_members; m++) {
-		const struct gn_counters *n = &gn_shared_slice(c->shared, m)->counters;
-
-		ended |= c->lifetimes[m].gone;
-		*ret_sent -= (double)atomic_load_explicit(&n->tcp_sent, memory_order_relaxed);
-		received -= (double)atomic_load_explicit(&n->tcp_received, memory_order_relaxed);
-	}
-	return ended || c->topology->gossip.by_programs ? NAN
-							: *ret_sent - received - total(c, "socket_drops");
-}
-
-/* Store an example of a Maelstrom message to an unknown node, if there was one. */
-static void write_misaddressed(const struct gn_collector *c)
-{
-	const struct gn_gossip *g = &c->topology->gossip;
-	char text[128];
-
-	for (uint32_t m = 0; g->maelstrom && m < g->n_members; m++) {
-		const struct gn_counters *n = &gn_shared_slice(c->shared, m)->counters;
-
-		if (!*n->unknown_destination)
-			continue;
-		snprintf(text, sizeof(text), "from node %.32s to %.*s (the IDs are n0 to n%u)",
-			 c->topology->nodes[g->members[m]].name, (int)sizeof(n->unknown_destination),
-			 n->unknown_destination, g->n_members - 1);
-		gn_make_printable(text);
-		gn_store_meta(c->store, "misaddressed", text);
-		return;
-	}
-}
-
-static void write_message_counts(const struct gn_collector *c)
-{
-	const struct gn_gossip *g = &c->topology->gossip;
-	const uint32_t n = gn_has_streams(c->topology) ? g->n_members : 0;
-
-	for (uint32_t m = 0; m < n; m++)
-		gn_store_message_counts(c->store, g->members[m], g->protocol->message_kinds,
-					gn_shared_slice(c->shared, m)->counters.messages);
-}
-
-void gn_collector_write_stats(struct gn_collector *c, struct gn_measures *measures)
-{
-	uint64_t all[GN_LATENESS_BUCKETS] = { 0 };
-
-	for (uint32_t m = 0; m < c->shared->n; m++)
-		write_node_stats(c, m, all, measures);
-	measures->of[GN_MEASURE_RECORDS_LOST].value =
-		total(c, "log_dropped") + (double)(c->refused + c->dropped);
-	measure_socket_drops(c, &measures->of[GN_MEASURE_SOCKET_DROPS]);
-	measures->of[GN_MEASURE_SEND_ERRORS].value = total(c, "send_errors");
-	if (c->nodes_drop)
-		measures->of[GN_MEASURE_SEND_ERRORS].allowance = total(c, "send_errors");
-	const double max = measures->of[GN_MEASURE_TIMER_LATENESS_MAX].value;
-	int64_t p99 = gn_lateness_quantile(all, 99);
-
-	if (p99 > max)
-		p99 = (int64_t)max;
-	if (p99 >= 0)
-		measures->of[GN_MEASURE_TIMER_LATENESS_P99].value = (double)p99;
-	write_message_counts(c);
-	write_misaddressed(c);
-	notices_write(&c->notices, c->store);
-	if (p99 >= 0)
-		gn_store_meta_int(c->store, "timer_lateness_p99_ns", p99);
-
-	if (c->refused)
-		gn_store_meta_int(c->store, "records_refused", (int64_t)c->refused);
-	gn_delays_compare(&c->delays, measures);
 }
 
 void gn_collector_status(const struct gn_collector *c, struct gn_status *s)

@@ -1,34 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The collector of a live run. It is the only reader of the nodes' shared-memory ring buffers: it validates
- * their records, writes them to run.db, and tracks which nodes have received each event. It also stores what
- * the program supervisors noticed about events apart from arrivals.
+ * their records, writes them to run.db, and tracks which nodes have received each event.
  */
 #ifndef GN_LIVE_COLLECTOR_COLLECTOR_H
 #define GN_LIVE_COLLECTOR_COLLECTOR_H
 
 #include "live/collector/beliefs.h"
+#include "live/collector/notices.h"
 #include "live/fidelity/delays.h"
-#include "live/fidelity/verdict.h"
-#include "live/node/shared.h"
 #include "report/report.h"
 #include "store/membership/final_state.h"
-#include "store/store.h"
-
-/* What the program supervisors noticed about events apart from arrivals: the tables `mention` and
- * `publication` of run.db. */
-
-/* Times in ns since the start of the run; INT64_MAX: never. */
-struct gn_publication {
-	int64_t began, exited, reported, first_arrival;
-};
-
-struct gn_notices {
-	const struct gn_topology *t;
-	uint32_t n_events;
-	struct gn_publication *publications; /* per event; NULL unless programs spread the events */
-	uint8_t *mentions;		     /* per event and member: a mask of enum gn_notice */
-};
 
 struct gn_live_states;
 
@@ -96,11 +78,7 @@ struct gn_collector {
 	struct gn_live_states *states; /* borrowed */
 };
 
-/*
- * Initialize the collector, which copies the nodes' log records from @shared to the result database
- * @store. All pointers are borrowed. @start is the start time of the run (CLOCK_MONOTONIC). Return: 0 or
- * -ENOMEM.
- */
+/* All pointers are borrowed. @start is the start of the run (CLOCK_MONOTONIC). Return: 0 or -ENOMEM. */
 int gn_collector_init(struct gn_collector *c, const struct gn_topology *t, const struct gn_shared *shared,
 		      struct gn_store *store, const char *dir, gn_time start, struct gn_err *err);
 void gn_collector_done(struct gn_collector *c);
@@ -124,11 +102,8 @@ void gn_collector_ended(struct gn_collector *c, uint32_t member, int64_t t, bool
  * call, write these losses to the database table `forgotten`. @t is the time of the last exit. */
 void gn_collector_forget(struct gn_collector *c, int64_t t);
 
-/*
- * Prepare for the restart of the gossip member @member: read the rest of its ring buffer, then mark all
- * events as not yet received by it. @born is the time of the restart (CLOCK_MONOTONIC). The call does
- * nothing if @member is GN_NONE.
- */
+/* Read the rest of the ring buffer of @member, which restarts at @born (CLOCK_MONOTONIC), and mark all events
+ * as not received by it. The call does nothing for GN_NONE. */
 void gn_collector_restarted(struct gn_collector *c, uint32_t member, gn_time born);
 
 /* Record that a CPU limit has throttled the node of the process with the index @runner. */
@@ -137,11 +112,8 @@ void gn_collector_throttled(struct gn_collector *c, uint32_t runner);
 /* Return one more than the highest gossip event number, including events added during the run. */
 uint32_t gn_collector_end_of_events(const struct gn_collector *c);
 
-/*
- * Store the description of gossip event number @event in @ret. The event may come from the topology file
- * or may have been added during the run; for an added event, the optional buffer @text receives the label.
- * Return: false if there is no such event.
- */
+/* Describe @event in @ret. If it was added during the run, the optional buffer @text receives its label.
+ * Return: false if there is no such event. */
 bool gn_collector_event(const struct gn_collector *c, uint32_t event, struct gn_event_plan *ret,
 			char text[GN_PAYLOAD_MAX + 1]);
 

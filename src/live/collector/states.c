@@ -5,7 +5,6 @@
 
 #include "live/collector/collector.h"
 #include "live/node/program/health.h"
-#include "live/node/program/process.h"
 #include "live/node/program/state_watcher.h"
 #include "live/process/processes.h"
 #include "topo/states.h"

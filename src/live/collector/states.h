@@ -7,9 +7,6 @@
 #ifndef GN_LIVE_COLLECTOR_STATES_H
 #define GN_LIVE_COLLECTOR_STATES_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "util/err.h"
 
 struct gn_collector;

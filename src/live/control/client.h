@@ -7,7 +7,6 @@
 
 #include "live/control/running.h"
 
-/* The information needed to connect to a running network. */
 struct gn_running_found {
 	char socket[sizeof(((struct gn_running *)NULL)->socket)];
 	char dir[PATH_MAX]; /* its result directory */
@@ -18,7 +17,6 @@ struct gn_running_found {
  * selects the newest run. Return: 0, or -ENOENT or -ESRCH with an explanation in @err. */
 int gn_running_find(const char *run, struct gn_running_found *ret, struct gn_err *err);
 
-/* The server process at the other end of a running network's control socket. */
 struct gn_running_server {
 	pid_t pid; /* 0 if it is in another PID namespace */
 	bool untrusted;
@@ -58,5 +56,11 @@ int gn_control_wait_reply(struct gn_channel *c, enum gn_message_type wanted, str
 /* Decode an error reply from the control socket. @u must be positioned after the reply's session number.
  * Return: the negative errno in the reply, with its message in @err. */
 int gn_control_parse_error(struct gn_unpack *u, struct gn_err *err);
+
+/* ---- exec_relay.c ---- */
+
+/* Relay the streams of the command that was just requested over the borrowed @channel, until it exits. If it
+ * has a @terminal, the local one is in raw mode meanwhile. Return: as gn_exec(). */
+int gn_exec_relay(struct gn_channel *channel, bool terminal, struct gn_err *err);
 
 #endif

@@ -54,11 +54,8 @@ int gn_control_fd(const struct gn_control_server *s);
  * not disturb the run. */
 void gn_control_handle(struct gn_control_server *s);
 
-/*
- * Set the phase of the run that the control socket reports to clients, such as "running". For a run in the
- * guest kernel, the phase also tells the server whether the nodes exist: they do during "starting" and
- * "running".
- */
+/* Set the phase that is reported to clients. For a run in the guest kernel, it also tells the server whether
+ * the nodes exist: they do during "starting" and "running". */
 void gn_control_set_phase(struct gn_control_server *s, const char *phase);
 
 /* Append @text to the lines that describe the published ports. */

@@ -2,12 +2,9 @@
 #include "live/control/entry.h"
 
 #include <limits.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/keys.h"
-#include "util/alloc.h"
 
 const char *const gn_node_status_names[GN_NODE_STATUSES] = { "ready", "unready", "paused", "stopped",
 							     "completed" };

@@ -4,8 +4,6 @@
 #ifndef GN_LIVE_CONTROL_ENTRY_H
 #define GN_LIVE_CONTROL_ENTRY_H
 
-#include <stdio.h>
-
 #include "util/err.h"
 
 /* Prefix of the control socket request that publishes a gossip event. A node name and the payload follow

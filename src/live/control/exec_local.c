@@ -2,20 +2,17 @@
 #include "live/control/exec_local.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <termios.h>
 
-#include "live/node/faults/clock/tracer.h"
 #include "live/node/container/container.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/node/sandbox/sandbox.h"
 #include "util/log.h"
 #include "util/proc.h"
 #include "util/reaper.h"
-#include "util/spawn.h"
-#include "util/time.h"
 #include "util/user_namespace.h"
 
 /* Time for a command to exit after SIGHUP. */

@@ -22,11 +22,7 @@ struct gn_exec_local {
 	const void *context;
 };
 
-/*
- * Run x->command inside the node x->node and wait for it. Return: the command's exit status; 128 + n if
- * signal n killed it; 126 or 127 if it cannot be executed, after printing the error; -EPIPE if the run
- * ended first and the command was terminated; or another negative errno.
- */
+/* Run the command and wait for it. Return: as gn_exec(); with -EPIPE, the command was terminated. */
 int gn_exec_local(const struct gn_exec_local *x, struct gn_err *err);
 
 /* Send SIGHUP to all processes in the network namespace @netns, and kill those that do not exit soon. */

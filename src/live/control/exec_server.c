@@ -4,22 +4,19 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/wait.h>
 
 #include "live/control/exec_local.h"
 #include "live/control/path_probe.h"
-#include "live/node/faults/clock/tracer.h"
 #include "live/node/container/container.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/node/sandbox/sandbox.h"
 #include "topo/variables.h"
 #include "util/compat.h"
 #include "util/log.h"
-#include "util/loop.h"
 #include "util/privileges.h"
-#include "util/spawn.h"
 
 enum {
 	CHUNK = 16 * 1024,

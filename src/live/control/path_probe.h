@@ -4,9 +4,6 @@
 #ifndef GN_LIVE_CONTROL_PATH_PROBE_H
 #define GN_LIVE_CONTROL_PATH_PROBE_H
 
-#include <stdio.h>
-
-#include "live/node/probe/path.h"
 #include "live/node/probe/probe.h"
 
 struct gn_probe_report {
@@ -31,17 +28,11 @@ struct gn_probe_report {
 int gn_probe_path(const char *run, const char *from, const char *to, const struct gn_probe_flow *flow,
 		  struct gn_probe_report *ret, struct gn_err *err);
 
-/* Print the results of a path measurement to @f as text. */
 void gn_probe_print(FILE *f, const struct gn_probe_report *r);
-
-/* Print the results of a path measurement to @f as JSON. */
 void gn_probe_print_json(FILE *f, const struct gn_probe_report *r);
 
-/*
- * Run the sender or the receiver of a path measurement inside a node. gn_probe_path() starts this process
- * as `gossipnet probe-node` and communicates with it over its standard streams. @args holds the @n
- * arguments after "probe-node". Return: 0 or a negative errno.
- */
+/* Run the sender or the receiver that gn_probe_path() starts inside a node. @args holds the @n arguments
+ * after `gossipnet probe-node`. Return: 0 or a negative errno. */
 int gn_probe_end(int n, char **args, const struct gn_machine_clock *clock, struct gn_err *err);
 
 /* With this name in place of gossipnet's path, the exec server calls gn_probe_end() in a child process.

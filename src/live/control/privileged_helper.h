@@ -7,8 +7,6 @@
 #ifndef GN_LIVE_CONTROL_PRIVILEGED_HELPER_H
 #define GN_LIVE_CONTROL_PRIVILEGED_HELPER_H
 
-#include <stdbool.h>
-
 #include "util/err.h"
 
 /* Start the helper process that keeps root privileges in order to connect to control sockets. Call this at

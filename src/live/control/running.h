@@ -64,8 +64,7 @@ int gn_exec_many(const char *run, const struct gn_node_names *nodes, char *const
  * -EINVAL if the action is invalid; or another negative errno if it cannot be executed.
  */
 int gn_act(const char *run, char **words, int n, struct gn_acted *ret, struct gn_err *err);
-/* Make the running network @run execute an action, such as a fault. Unlike gn_act(), take the action as
- * the YAML text of a schedule entry. @ret and the return value are the same as for gn_act(). */
+/* Like gn_act(), for the YAML text of a schedule entry. */
 int gn_act_entry(const char *run, const char *entry, struct gn_acted *ret, struct gn_err *err);
 
 /* Make a running network execute the schedule entry @entry (YAML text), using the existing connection @c

@@ -2,13 +2,14 @@
 /*
  * The server side of a run's control socket: accepts the connections of trusted users, and serves their
  * requests.
+ *
+ * Inside a user namespace, all users that are not mapped have the same ID, that of nobody. A rootless run
+ * therefore leaves a process outside, the acceptor, which checks each peer and passes the connection on.
  */
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/types.h>
 #include <sys/un.h>
 
 #include "live/channel/dispatcher.h"
@@ -16,23 +17,15 @@
 #include "live/control/exec_server.h"
 #include "live/netlink/namespace.h"
 #include "live/node/container/container.h"
-#include "live/node/enter.h"
 #include "topo/variables.h"
 #include "util/compat.h"
-#include "util/err.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
-#include "util/loop.h"
 #include "util/privileges.h"
 #include "util/proc.h"
 #include "util/spawn.h"
 
-/*
- * Accepting the connections of trusted users on the control socket.
- *
- * Inside a user namespace, all users that are not mapped have the same ID, that of nobody. A rootless run
- * therefore leaves a process outside, the acceptor, which checks each peer and passes the connection on.
- */
+/* ---- accepting connections ---- */
 
 /* Return the peer of the connection @fd, which is no user and no process after an error. */
 static struct ucred peer_of(int fd)
@@ -172,7 +165,6 @@ static void drop(struct gn_control_server *s, struct client *c)
 	*c = (struct client){ 0 };
 }
 
-/* Update the events for which the client's channel is watched. */
 static void rewatch(struct gn_control_server *s, struct client *c)
 {
 	gn_descriptor_watch(&s->loop, &c->channel_ready, (uint32_t)gn_channel_events(c->channel));

@@ -2,7 +2,6 @@
 #include "live/disks/disks.h"
 
 #include <sched.h>
-#include <string.h>
 
 #include "live/disks/foreign_syncs.h"
 #include "live/node/container/container.h"
@@ -12,7 +11,6 @@
 #include "util/mount.h"
 #include "util/printable.h"
 #include "util/proc.h"
-#include "util/rand.h"
 #include "util/spawn.h"
 #include "util/walk.h"
 

@@ -4,13 +4,14 @@
  * directory, to which they are copied at the end. The disks are mounted in the namespace of live/node/shm.h,
  * so that they disappear with the run. The functions accept NULL, and do nothing for a node without a real
  * disk.
+ *
+ * A real disk is the oracle for the model of power losses in live/node/faults/disk.
  */
 #ifndef GN_LIVE_DISKS_DISKS_H
 #define GN_LIVE_DISKS_DISKS_H
 
 #include "live/disks/device.h"
 #include "live/net/network.h"
-#include "util/environment.h"
 
 struct gn_disks;
 

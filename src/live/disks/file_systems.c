@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The offsets are those of "ext4 Data Structures and Algorithms" and "XFS Algorithms & Data Structures". */
+/* Creates ext4 and XFS, and locates their metadata. The offsets are those of "ext4 Data Structures and
+ * Algorithms" and "XFS Algorithms & Data Structures". */
 #include "live/disks/file_systems.h"
 
 #include <string.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/disks/foreign_syncs.h"
 
-#include <string.h>
 #include <sys/syscall.h>
 
 #include "util/proc.h"

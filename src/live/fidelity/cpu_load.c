@@ -3,8 +3,6 @@
 
 #include <inttypes.h>
 #include <linux/rtnetlink.h>
-#include <sched.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "live/fidelity/threads.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Measures the CPU load during a live run: the idle time of the CPUs that the run may use, and how long the
- * run's processes waited for one. For a run in the guest kernel it is measured twice: on the host, which
- * sees the competing processes, and in the guest, which has a single CPU however many the host has.
+ * run's processes waited for one. For a run in the guest kernel it is measured twice: on the host, which sees
+ * the competing processes, and in the guest, which has a single CPU however many the host has. An overload
+ * also shows in the kernel's drop counters, which are read here too.
  */
 #ifndef GN_LIVE_FIDELITY_CPU_LOAD_H
 #define GN_LIVE_FIDELITY_CPU_LOAD_H
 
 #include <sched.h>
-#include <stdbool.h>
 
 #include "util/time.h"
 #include "util/util.h"

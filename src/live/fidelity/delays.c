@@ -3,7 +3,6 @@
 
 #include <math.h>
 
-#include "link/netem.h"
 #include "live/fidelity/shaping.h"
 #include "topo/paths.h"
 
@@ -87,7 +86,6 @@ static bool depends_on_load(const struct gn_topology *t, const struct gn_shape *
 	       (s->jitter && (s->keep_order || s->correlation_ppm || t->log == GN_RECORDS_FIRST));
 }
 
-/* Return the minimum delay of a link direction. */
 static double least_delay(const struct gn_shape *s)
 {
 	double deviation = -1;

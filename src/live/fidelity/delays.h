@@ -12,7 +12,6 @@
 #include "link/pair_rules.h"
 #include "live/fidelity/verdict.h"
 #include "topo/topology.h"
-#include "util/err.h"
 #include "util/rand.h"
 
 /* Maximum number of delay samples. With this many, the standard error of the median is 2 % of the delays'
@@ -50,11 +49,8 @@ void gn_delays_done(struct gn_delays *d);
  * is reported in consecutive calls, but counts only once. */
 void gn_delays_add(struct gn_delays *d, const struct gn_delay_sample *s);
 
-/*
- * Record that the settings of a link direction or a path, numbered as in live/fidelity/shaping.h, were
- * changed @when ns after the start of the run. Datagrams that cross it later are left out of the comparison
- * with the configured delays.
- */
+/* Record that a link direction or a path, numbered as in shaping.h, was changed @when ns after the start of
+ * the run. Datagrams that cross it later are left out of the comparison. */
 void gn_delays_change(struct gn_delays *d, uint32_t direction, gn_time when);
 
 /* Like gn_delays_change(), for the hosts to which @rule gives a delay. */

@@ -2,10 +2,7 @@
 #include "live/fidelity/losses.h"
 
 #include <linux/if_ether.h>
-#include <math.h>
-#include <stdio.h>
 
-#include "config/shape.h"
 #include "live/fidelity/shaping.h"
 #include "live/shaper/shaper.h"
 

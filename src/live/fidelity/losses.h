@@ -37,11 +37,8 @@ void gn_losses_done(struct gn_losses *l);
  */
 void gn_losses_compare(const struct gn_losses *l, const gn_time *changed, struct gn_measures *measures);
 
-/*
- * Compute the fraction of the @sent datagrams whose loss neither netem nor an injected fault explains, and
- * store it in @measures. @missing is the number of datagrams that were neither received nor dropped by the
- * receiver's socket, or NAN if that number is unknown.
- */
+/* Measure the fraction of the @sent datagrams whose loss neither netem nor a fault explains. @missing counts
+ * those that were neither received nor dropped by a socket, and is NAN if unknown. */
 void gn_losses_explain(struct gn_losses *l, double sent, double missing, struct gn_measures *measures);
 
 /* Write the link counters to table `link_stat`. */

@@ -2,15 +2,11 @@
 #include "live/fidelity/threads.h"
 
 #include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "live/node/program/probe_usage.h"
 #include "util/proc.h"
 #include "util/sysctl.h"
-#include "util/util.h"
 
-/* A walk over a tree of processes. */
 struct walk {
 	void (*visit)(void *context, const struct gn_thread *t);
 	void *context;

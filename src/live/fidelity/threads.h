@@ -27,7 +27,6 @@ void gn_threads_visit(pid_t pid, int depth, void (*visit)(void *context, const s
 /* Return the time since a thread was created, rounded up to clock ticks, or 0 if it has exited. */
 gn_dur gn_thread_age(const struct gn_thread *t);
 
-/* Return the CPU time of the calling thread. */
 gn_dur gn_own_thread_cpu(void);
 
 /* Return the CPU time of all threads that process @pid has or had, or 0 if it has exited. */

@@ -2,7 +2,6 @@
 #include "live/fidelity/verdict.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "report/format.h"

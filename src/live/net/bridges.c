@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/net/bridges.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "live/net/rstp.h"
-#include "topo/ethernet.h"
 
 static uint32_t leaves_of(const struct gn_topology *t, const struct gn_node *n)
 {

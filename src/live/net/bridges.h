@@ -65,7 +65,6 @@ struct gn_bridge_plan {
 int gn_bridge_plan_init(struct gn_bridge_plan *p, const struct gn_topology *t, struct gn_err *err);
 void gn_bridge_plan_done(struct gn_bridge_plan *p);
 
-/* Return whether the node @n is a switch that is split into several bridges. */
 static inline bool gn_switch_is_split(const struct gn_topology *t, const struct gn_node *n)
 {
 	return !t->ethernet && gn_bridges(n->kind) && n->n_ports > GN_UNSPLIT_PORTS;

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Building the hosts and routers of a topology with `lan: ethernet`. */
-#include <inttypes.h>
-#include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "live/net/builder.h"
 #include "live/net/routes.h"
-#include "live/netlink/request.h"
 #include "util/log.h"
 #include "util/sysctl.h"
 

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Attaches tc filters to link ends, for fault injection, shared rates and the fast path of large switches.
- * The eBPF program of that fast path is also generated here.
- */
-#include <arpa/inet.h>
-
+/* The tc filters at link ends, for fault injection, shared rates and the fast path of large switches. */
 #include <linux/if_ether.h>
 #include <linux/pkt_cls.h>
 
-#include "live/net/bridges.h"
 #include "live/net/builder.h"
 #include "live/net/rstp.h"
-#include "live/netlink/request.h"
 #include "live/shaper/bpf.h"
 #include "live/shaper/hooks.h"
+
+/* ---- the fast path ---- */
 
 /*
  * An eBPF fast path through a large switch that is split into several Linux bridges (bridges.h), where a
@@ -106,6 +101,8 @@ static int shortcut_load(const struct gn_topology *t, const struct gn_bridge_pla
 	emit_forward(&p, ports);
 	return gn_bpf_load(&p, "gossipnet_short", ret, err);
 }
+
+/* ---- attaching ---- */
 
 /* Return whether this link end is a member port of a switch with a shared rate. */
 static bool has_shared_rate(const struct builder *b, uint32_t link, int end)

@@ -4,7 +4,6 @@
 
 #include "live/net/builder.h"
 #include "live/net/rstp.h"
-#include "live/netlink/request.h"
 
 static struct gn_veth_end end_of(const struct builder *b, uint32_t link, int end, bool here)
 {

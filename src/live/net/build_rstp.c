@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Configures Open vSwitch for the switches that run RSTP, and connects their links to it; see rstp.h. */
-#include "live/net/bridges.h"
+/* Configures Open vSwitch for the switches that run RSTP, and connects their links to it; see rstp.h and
+ * ovs-vswitchd.conf.db(5). */
 #include "live/net/builder.h"
-#include "live/net/rstp.h"
 #include "live/net/daemons/ovs.h"
-#include "live/netlink/request.h"
-
-/* The Open vSwitch configuration of the switches that run RSTP; see ovs-vswitchd.conf.db(5). */
+#include "live/net/rstp.h"
 
 #define PATH_COST "2" /* the cost of a veth in kernel bridges, so both kinds choose the same tree */
 

@@ -8,7 +8,6 @@
 #include "live/net/builder.h"
 #include "live/net/rstp.h"
 #include "live/netlink/nft.h"
-#include "live/netlink/request.h"
 
 static void queue_vlan(struct builder *b, const char *element, uint32_t index, uint16_t vlan, bool tagged)
 {

@@ -4,15 +4,11 @@
 #ifndef GN_LIVE_NET_BUILDER_H
 #define GN_LIVE_NET_BUILDER_H
 
-#include <stdio.h>
-
 #include "live/net/bridges.h"
 #include "live/net/namespace_pool.h"
 #include "live/net/state.h"
 #include "live/netlink/offload.h"
 #include "live/shaper/netem_shaper.h"
-#include "live/shaper/user/user_shaper.h"
-#include "topo/ethernet.h"
 
 #define GN_PROGRESS_INTERVAL (20 * GN_MSEC)
 
@@ -73,15 +69,16 @@ int gn_build_rstp_unsettled(struct builder *b, struct gn_err *err);
 /* Wait until both ends of every link that is not blocked can carry frames. */
 int gn_build_wait_up(struct builder *b, struct gn_err *err);
 
+/* Configure the interfaces and routes of the host or router @node. @socket is an rtnetlink socket in the
+ * node's namespace. */
+int gn_build_direct_node(struct builder *b, uint32_t node, int socket, struct gn_err *err);
+
 /* Bring up the ports of @node in a topology with `lan: ethernet`. @socket is an rtnetlink socket in the
  * node's namespace. gn_build_ethernet_nodes() completes the configuration later. */
 int gn_build_ethernet_ports(struct builder *b, uint32_t node, int socket, struct gn_err *err);
 
-/*
- * Complete the configuration of all nodes in a topology with `lan: ethernet`. Call this function once the
- * links are up: an interface such as a VLAN that is created on a port without carrier takes a second to
- * notice the carrier.
- */
+/* Complete the configuration of all nodes once the links are up: an interface such as a VLAN that is created
+ * on a port without carrier takes a second to notice the carrier. */
 int gn_build_ethernet_nodes(struct builder *b, struct gn_err *err);
 
 /* Apply the nodes' own sysctls. Call this function last, because they may name any interface and override

@@ -6,12 +6,10 @@
  * added. If the link leads to another machine, the wire takes the carrier from the other end.
  */
 #include <linux/rtnetlink.h>
-#include <stdatomic.h>
 #include <string.h>
 #include <sys/ioctl.h>
 
 #include "live/net/state.h"
-#include "live/netlink/request.h"
 
 #define TIMEOUT	      (2 * GN_SEC) /* the kernel's link watch worker may delay a change by a second */
 #define POLL_INTERVAL (200 * GN_USEC)

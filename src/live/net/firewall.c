@@ -3,6 +3,7 @@
 
 #include "live/net/daemons/daemon.h"
 #include "live/netlink/namespace.h"
+#include "live/shaper/address_keys.h"
 #include "util/text.h"
 
 #define PACKAGE "iptables"
@@ -26,14 +27,6 @@ static bool has_nat(const struct gn_setup *s)
 	return false;
 }
 
-bool gn_firewall_has_nat(const struct gn_topology *t)
-{
-	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
-		if (has_nat(&t->ethernet->setups[v]))
-			return true;
-	return false;
-}
-
 bool gn_firewall_has_drops(const struct gn_topology *t)
 {
 	for (uint32_t v = 0; t->ethernet && v < t->n_nodes; v++)
@@ -50,7 +43,7 @@ bool gn_firewall_has_ipv6(const struct gn_topology *t)
 
 int gn_firewall_installed(const struct gn_topology *t, struct gn_err *err)
 {
-	if (!gn_firewall_has_nat(t) && !gn_firewall_has_drops(t))
+	if (!gn_has_nat(t) && !gn_firewall_has_drops(t))
 		return 0;
 	const int r = find_restorer(err);
 

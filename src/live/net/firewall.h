@@ -7,10 +7,6 @@
 #define GN_LIVE_NET_FIREWALL_H
 
 #include "topo/ethernet.h"
-#include "topo/topology.h"
-
-/* Return whether any node of the topology uses NAT. */
-bool gn_firewall_has_nat(const struct gn_topology *t);
 
 /* Return whether any node of the topology has firewall rules that drop packets by port. */
 bool gn_firewall_has_drops(const struct gn_topology *t);
@@ -21,11 +17,8 @@ bool gn_firewall_has_ipv6(const struct gn_topology *t);
 /* Return 0, or -ENOENT if the topology needs iptables and iptables is not installed. */
 int gn_firewall_installed(const struct gn_topology *t, struct gn_err *err);
 
-/*
- * Test whether iptables, or with @ipv6 ip6tables, works by loading one rule of each kind that gossipnet uses
- * into the caller's network namespace. Return: 0; -EOPNOTSUPP if the kernel rejects a rule; -ENOPKG if
- * iptables is not installed.
- */
+/* Test iptables or ip6tables by loading one rule of each kind into the caller's network namespace. Return: 0;
+ * -EOPNOTSUPP if the kernel rejects a rule; -ENOPKG if iptables is not installed. */
 int gn_firewall_probe(bool ipv6, struct gn_err *err);
 
 /* Load the iptables rules of @node, if it has any. Its interfaces need not exist yet. */

@@ -6,16 +6,15 @@
 #include <linux/netlink.h>
 #include <sched.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/utsname.h>
 
 #include "live/net/firewall.h"
 #include "live/net/network.h"
 #include "live/net/rstp.h"
-#include "live/netlink/netlink.h"
 #include "live/netlink/nft.h"
 #include "live/netlink/request.h"
 #include "live/netlink/tcp_sockets.h"
+#include "live/shaper/address_keys.h"
 #include "live/shaper/cut.h"
 #include "live/shaper/qdisc.h"
 #include "topo/check.h"
@@ -394,7 +393,7 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 		[IPIP] = gn_ethernet_has(t, GN_INTERFACE_IPIP),
 		[GRE] = gn_ethernet_has(t, GN_INTERFACE_GRE),
 		[IPV6] = t->ethernet && t->ethernet->ipv6,
-		[FIREWALL] = gn_firewall_has_nat(t) || gn_firewall_has_drops(t),
+		[FIREWALL] = gn_has_nat(t) || gn_firewall_has_drops(t),
 		[FIREWALL6] = gn_firewall_has_ipv6(t),
 		[RSTP] = gn_rstp_any_uses_ovs(t),
 		[SOCKET_DIAG] = ends_connections(t),

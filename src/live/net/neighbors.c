@@ -6,7 +6,6 @@
 #include "live/net/network.h"
 #include "live/netlink/namespace.h"
 #include "live/netlink/netlink.h"
-#include "util/alloc.h"
 
 static int save_if_learned(const struct nlmsghdr *m, void *stream)
 {

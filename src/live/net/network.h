@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The emulated network in the kernel: network namespaces, veth pairs, bridges, addresses, routes, and
- * a shaper (live/shaper/shaper.h).
+ * The emulated network in the kernel: network namespaces, veth pairs, bridges, addresses, routes, and a
+ * shaper (live/shaper/shaper.h).
  *
- * Namespaces are held only by file descriptor, so the kernel removes everything when the process exits,
- * even on a signal. Nothing is created in the caller's network namespace or in the file system.
+ * Namespaces are held only by file descriptor, so the kernel removes everything when the process exits, even
+ * on a signal. Nothing is created in the caller's network namespace or in the file system. Runs therefore
+ * cannot collide with a firewall, udev or each other.
  */
 #ifndef GN_LIVE_NET_NETWORK_H
 #define GN_LIVE_NET_NETWORK_H

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "live/net/state.h"
-#include "live/netlink/request.h"
 #include "util/log.h"
 
 static void queue_route(struct gn_nl_batch *b, const struct gn_topology *t, const struct gn_ip_route *r)

@@ -21,7 +21,6 @@ bool gn_rstp_uses_ovs(const struct gn_topology *t, uint32_t node);
 /* Like gn_rstp_uses_ovs(), but assume that the other machines have Open vSwitch. */
 bool gn_rstp_may_use_ovs(const struct gn_topology *t, uint32_t node);
 
-/* Return whether any switch of the topology runs on Open vSwitch. */
 bool gn_rstp_any_uses_ovs(const struct gn_topology *t);
 
 /* Return 0, or -ENOENT with a warning in @err if the topology asks for RSTP and Open vSwitch is missing. */

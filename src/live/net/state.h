@@ -4,8 +4,8 @@
 #ifndef GN_LIVE_NET_STATE_H
 #define GN_LIVE_NET_STATE_H
 
-#include "live/net/network.h"
 #include "live/net/daemons/daemon.h"
+#include "live/net/network.h"
 #include "live/netlink/namespace.h"
 #include "live/shaper/user/user_shaper.h"
 #include "util/buffer.h"
@@ -38,7 +38,6 @@ static inline void gn_network_tell_agents(const struct gn_network *net, struct g
 		net->notify(net->notify_context, &n);
 }
 
-/* Return the wire of a network that has the userspace shaper. */
 static inline struct gn_wire *gn_network_wire(const struct gn_network *net)
 {
 	return &((struct gn_user_shaper *)net->shaper)->wire;

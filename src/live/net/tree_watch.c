@@ -5,10 +5,9 @@
 #include <string.h>
 
 #include "live/net/bridges.h"
-#include "live/net/rstp.h"
 #include "live/net/daemons/ovs.h"
+#include "live/net/rstp.h"
 #include "live/net/state.h"
-#include "live/netlink/request.h"
 
 struct gn_tree_watch {
 	struct gn_network *net;

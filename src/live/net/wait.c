@@ -6,11 +6,9 @@
  */
 #include <linux/if_bridge.h>
 #include <linux/rtnetlink.h>
-#include <net/if.h>
 
 #include "live/net/builder.h"
 #include "live/net/tree_watch.h"
-#include "live/netlink/request.h"
 
 #define TIMEOUT	      (10 * GN_SEC) /* without progress */
 #define POLL_INTERVAL (1 * GN_MSEC)

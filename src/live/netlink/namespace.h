@@ -3,8 +3,6 @@
 #ifndef GN_LIVE_NETLINK_NAMESPACE_H
 #define GN_LIVE_NETLINK_NAMESPACE_H
 
-#include <stdbool.h>
-
 #include "util/err.h"
 
 /* The network namespaces of an emulated network, as file descriptors. */
@@ -32,11 +30,8 @@ enum gn_netns_use {
 
 enum { GN_NETNS_SETTINGS_MAX = 48 };
 
-/*
- * A cache of which sysctls must be changed in a new network namespace. All new namespaces start with the
- * same values, so the sysctls are read only for the first namespace of each kind (host, router, switches
- * and so on).
- */
+/* A cache of the sysctls that a new network namespace must change. All start with the same values, so only
+ * the first namespace of each kind is read. */
 struct gn_netns_settings {
 	bool untuned; /* keep the kernel's ICMP defaults */
 	bool known[GN_NETNS_USES];
@@ -62,11 +57,8 @@ int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, int *r
 int gn_netns_adopt(int netns, enum gn_netns_use use, struct gn_netns_settings *needed, int *ret,
 		   struct gn_err *err);
 
-/*
- * A scope guard that returns the calling thread to its original network namespace. Declare it with
- * GN_NETNS_GUARD before entering other namespaces. If the return fails, the process aborts, because it
- * would otherwise modify the wrong network.
- */
+/* A scope guard, declared with GN_NETNS_GUARD, that returns the thread to its original network namespace. If
+ * that fails, the process aborts, because it would otherwise modify the wrong network. */
 struct gn_netns_guard {
 	int fd;
 };

@@ -14,17 +14,18 @@
 
 #include <inttypes.h>
 #include <libmnl/libmnl.h>
-#include <stdbool.h>
 
 #include "util/err.h"
 
-/* Failure injection for tests of the network builder. Each request to the kernel counts as one step, and a
+/* Each request to the kernel counts as one step, and a
  * test can make any step fail and then check for leaked resources. */
 
 struct gn_steps {
 	uint64_t count;
 	uint64_t fail_at; /* number of the step that fails, counted from 1; 0: none */
 };
+
+/* ---- failure injection for tests ---- */
 
 /* Failure injection for tests: count one step of building a network, and return -EIO if it is step number
  * s->fail_at, otherwise 0. @s may be NULL. */

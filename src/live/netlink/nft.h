@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The nf_tables rule that lets switches deliver frames without ARP; one rule serves all bridges of a
- * namespace.
+ * The nf_tables rules that gossipnet installs. One redirects a local port. The other lets switches deliver
+ * frames without ARP, and serves all bridges of a namespace.
  *
  * A host sends every frame for its LAN to the MAC address gn_mac_of(GN_LAN_MAC_IP). When the frame enters
  * a switch, the rule
@@ -16,11 +16,7 @@
 
 #include "live/netlink/netlink.h"
 
-/*
- * Queue the nf_tables transaction that lets switches deliver frames without ARP, by deriving the
- * destination MAC address from the destination IP address. The socket of @b must be a NETLINK_NETFILTER
- * socket in the namespace of the switches.
- */
+/* Queue the rule for switches. @b must have a NETLINK_NETFILTER socket in their namespace. */
 void gn_nft_queue(struct gn_nl_batch *b);
 
 /*

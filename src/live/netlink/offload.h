@@ -8,9 +8,6 @@
 #ifndef GN_LIVE_NETLINK_OFFLOAD_H
 #define GN_LIVE_NETLINK_OFFLOAD_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "util/err.h"
 
 #define GN_OFFLOAD_BLOCKS 8 /* blocks of 32 features; Linux uses two */

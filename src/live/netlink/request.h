@@ -5,8 +5,6 @@
 #define GN_LIVE_NETLINK_REQUEST_H
 
 #include <net/if.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 #include "live/netlink/netlink.h"
 #include "topo/ethernet.h"
@@ -35,10 +33,8 @@ void gn_msg_remove_link(struct nlmsghdr *m, uint32_t index);
 /* Assign the ID (nsid) by which the socket's namespace refers to the namespace @netns. */
 void gn_msg_netns_id(struct nlmsghdr *m, int netns, uint32_t id);
 
-/* Make the interface @index a port of the bridge @master. */
 void gn_msg_enslave(struct nlmsghdr *m, uint32_t index, uint32_t master);
 
-/* Request the attributes of the interface @index. */
 void gn_msg_get_link(struct nlmsghdr *m, uint32_t index);
 
 /*
@@ -48,17 +44,12 @@ void gn_msg_get_link(struct nlmsghdr *m, uint32_t index);
  */
 void gn_msg_settings(struct nlmsghdr *m, uint32_t index, bool forwarding, bool ipv6);
 
-/* Build a netlink request that brings the interface @index up. */
 void gn_msg_up(struct nlmsghdr *m, uint32_t index);
 
-/* Build a netlink request that takes the interface @index down. */
 void gn_msg_down(struct nlmsghdr *m, uint32_t index);
 
-/*
- * Build a request that limits the interface @index to one TCP segment per packet. Even with offloads
- * disabled, TCP otherwise passes many segments as one packet, and netem would delay and drop them
- * together.
- */
+/* Limit an interface to one TCP segment per packet. Even with offloads disabled, TCP otherwise passes many
+ * segments as one packet, and netem would delay and drop them together. */
 void gn_msg_one_segment(struct nlmsghdr *m, uint32_t index);
 
 /* Bring up a bridge port with MAC learning disabled. With @flood, the port gets unknown unicast frames. */
@@ -78,11 +69,8 @@ void gn_msg_program(struct nlmsghdr *m, uint32_t index, bool ingress, int progra
 /* Attach an eBPF forwarding program to the ingress hook, after all other filters. */
 void gn_msg_shortcut(struct nlmsghdr *m, uint32_t index, int program);
 
-/*
- * Build a request that attaches the eBPF packet capture @program to the interface @index. At egress, it
- * runs before any filter can drop a packet. With @ingress, it runs after the fault injection filter, so it
- * sees only packets that really arrive. @handle distinguishes several captures on one interface.
- */
+/* Attach the capture @program: at egress before any filter can drop a packet, or at @ingress after the filter
+ * for faults, so that it sees only real arrivals. @handle distinguishes several captures. */
 void gn_msg_tap(struct nlmsghdr *m, uint32_t index, bool ingress, int program, uint32_t handle);
 
 /* Build a request that detaches the packet capture program with the tc handle @handle from the interface
@@ -114,12 +102,11 @@ struct gn_msg_route {
 };
 void gn_msg_route(struct nlmsghdr *m, const struct gn_msg_route *r);
 
-/* Builders of the rtnetlink requests that only topologies with `lan: ethernet` need. */
+/* ---- only for `lan: ethernet` ---- */
 
 /* Configure STP, with the kernel's shortest timers, and VLAN filtering on a bridge that has no ports yet. */
 void gn_msg_switch(struct nlmsghdr *m, uint32_t index, const struct gn_setup *s);
 
-/* Flush the MAC addresses that a bridge has learned. */
 void gn_msg_flush_fdb(struct nlmsghdr *m, const char *bridge);
 
 /* Add a bridge port to a VLAN, either tagged or as the port's untagged VLAN. */

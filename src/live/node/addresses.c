@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/addresses.h"
 
-#include "util/util.h"
-
 static int compare(const void *a, const void *b, void *topology)
 {
 	uint32_t left = gn_address_of(topology, *(const uint32_t *)a);

@@ -11,7 +11,6 @@ struct gn_addresses {
 	uint32_t *by_ip;
 };
 
-/* Build the table that maps IPv4 addresses to the gossip members of @t. */
 void gn_addresses_init(struct gn_addresses *a, const struct gn_topology *t);
 void gn_addresses_done(struct gn_addresses *a);
 

@@ -1,35 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* Moving a process into a node: the node's network namespace, its host name, and name resolution for the
- * other nodes. */
+/* Finds a node by its name, moves a process into its namespaces, and executes a command there. */
 #ifndef GN_LIVE_NODE_ENTER_H
 #define GN_LIVE_NODE_ENTER_H
 
-#include <limits.h>
-
-#include "topo/topology.h"
+#include "live/node/name_files.h"
 
 /* Path of the Unix socket through which a user's program reaches the node API, gossipnet-api(7). */
 #define GN_API_SOCKET "/run/gossipnet.sock"
 
 /* The environment variable that gives a user's program the path of the node API socket. */
 #define GN_API_VARIABLE "GOSSIPNET_SOCKET"
-
-/* Create a memfd with the names and addresses of all hosts and routers, for gn_name_files_read(). */
-int gn_hosts_open(const struct gn_topology *t, int *ret, struct gn_err *err);
-
-/* The host name of a node, and the texts of its files in /etc that concern names. */
-struct gn_name_files {
-	char host_name[HOST_NAME_MAX + 1], domain_name[HOST_NAME_MAX + 1]; /* the domain may be empty */
-	char *hostname, *hosts, *resolv_conf, *host_conf;
-	bool has_server; /* resolv.conf names a name server of the topology */
-};
-
-/* Generate the files of the node named @node from @hosts, a descriptor from gn_hosts_open(). The caller must
- * be in the node's network namespace, and calls gn_name_files_done() even after a failure. */
-int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, struct gn_err *err);
-void gn_name_files_done(struct gn_name_files *f);
-/* Set the host and domain names in the caller's UTS namespace. Return: 0 or -errno. */
-int gn_name_files_set_host(const struct gn_name_files *f);
 
 /* Look up the node @name. Return: 0, or -ENOENT with a message that suggests the closest name. */
 int gn_node_find(const struct gn_topology *t, const char *name, uint32_t *ret, struct gn_err *err);
@@ -54,11 +34,8 @@ int gn_enter(const struct gn_enter *e, struct gn_err *err);
 /* Like gn_enter(), but keep the host name and the files in /etc. */
 int gn_enter_namespaces(const struct gn_enter *e, struct gn_err *err);
 
-/*
- * Set the host name of the node named @node, and mount its files from gn_name_files_read() in this mount
- * namespace. gn_enter() calls this; call it again after mounting over /etc.
- */
-int gn_hosts_mount(int hosts, const char *node, struct gn_err *err);
+/* POSIX, Shell Command Language, 2.8.2 */
+enum { GN_STATUS_NOT_EXECUTABLE = 126, GN_STATUS_NOT_FOUND = 127 };
 
 /* Execute @command with default signal handling, by execvp() or a function like it. Return (only on failure,
  * with a message in @err): the shell's exit status, 127 if the command was not found and 126 otherwise. */

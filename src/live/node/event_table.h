@@ -8,11 +8,8 @@
 #define GN_LIVE_NODE_EVENT_TABLE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "topo/topology.h"
-#include "util/err.h"
-#include "util/time.h"
 
 struct gn_event_entry {
 	_Atomic uint32_t written; /* nonzero once the other fields are valid */
@@ -40,11 +37,8 @@ struct gn_event_table {
 int gn_event_table_new(const struct gn_topology *t, struct gn_event_table **ret, struct gn_err *err);
 struct gn_event_table *gn_event_table_free(struct gn_event_table *b);
 
-/*
- * Add a gossip event that @node publishes at the time @t, with the @size bytes of @text as its payload, and
- * store the event's number in @ret. Return: 0; -EINVAL if the text is empty or too long; -ENOSPC if the table
- * is full.
- */
+/* Add an event with the payload @text that @node publishes at the time @t. @ret receives its number. Return:
+ * 0; -EINVAL if the text is empty or too long; -ENOSPC if the table is full. */
 int gn_event_table_add_at(struct gn_event_table *b, uint32_t node, const char *text, size_t size, gn_time t,
 			  uint32_t *ret, struct gn_err *err);
 
@@ -70,11 +64,8 @@ void gn_event_request_answer(struct gn_event_request *q, uint32_t ticket, uint32
 /* Return one more than the highest event number allocated so far. */
 uint32_t gn_event_table_end(const struct gn_event_table *b);
 
-/*
- * Look up event number @event in the table, and store its node, size and publication time in @ret. The
- * time is relative to @start, the start of the run. @text receives the event's text and may be NULL.
- * Return: false if the table has no such event.
- */
+/* Store the node, size and publication time of @event in @ret, and its text in @text unless that is NULL. The
+ * time is relative to @start. Return: false if the table has no such event. */
 bool gn_event_table_get(const struct gn_event_table *b, uint32_t event, gn_time start,
 			struct gn_event_plan *ret, char text[GN_PAYLOAD_MAX + 1]);
 

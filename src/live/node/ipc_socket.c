@@ -1,70 +1,20 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/ipc_socket.h"
 
-#include <linux/sock_diag.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/uio.h>
 
 #include "live/node/addresses.h"
-
-static void enlarge(int fd, int force, int option)
-{
-	const int size = 4 << 20;
-
-	if (setsockopt(fd, SOL_SOCKET, force, &size, sizeof(size)) < 0)
-		setsockopt(fd, SOL_SOCKET, option, &size, sizeof(size));
-}
-
-void gn_socket_enlarge(int fd)
-{
-	enlarge(fd, SO_RCVBUFFORCE, SO_RCVBUF);
-	enlarge(fd, SO_SNDBUFFORCE, SO_SNDBUF);
-}
-
-uint32_t gn_socket_drops(int fd)
-{
-	uint32_t info[SK_MEMINFO_VARS] = { 0 };
-	socklen_t size = sizeof(info);
-
-	return getsockopt(fd, SOL_SOCKET, SO_MEMINFO, info, &size) == 0 ? info[SK_MEMINFO_DROPS] : 0;
-}
 
 static const uint8_t magic[4] = { 'G', 'n', 'd', 1 };
 
 #define BACKLOG_MAX (4 << 20) /* maximum bytes buffered until the supervisor's HELLO */
 
-static int open_socket(void)
-{
-	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-
-	if (fd < 0)
-		return -errno;
-	gn_socket_enlarge(fd);
-	return fd;
-}
-
-static struct sockaddr_in address(uint32_t ip, uint16_t port)
-{
-	return (struct sockaddr_in){ .sin_family = AF_INET,
-				     .sin_port = htons(port),
-				     .sin_addr.s_addr = htonl(ip) };
-}
-
-int gn_socket_bind(uint32_t ip, uint16_t port)
-{
-	const struct sockaddr_in here = address(ip, port);
-	GN_CLEANUP(gn_close_p) int fd = open_socket();
-
-	return fd >= 0 && bind(fd, (const struct sockaddr *)&here, sizeof(here)) < 0 ? -errno
-										     : gn_steal_fd(&fd);
-}
-
 /* ---- the program supervisor's end ---- */
 
 int gn_ipc_connect(const struct gn_topology *t, uint32_t node)
 {
-	const struct sockaddr_in to = address(t->nodes[node].ip, gn_ipc_port(t));
+	const struct sockaddr_in to = gn_socket_address(t->nodes[node].ip, gn_ipc_port(t));
 	GN_CLEANUP(gn_close_p) int fd = gn_socket_bind(t->nodes[node].ip, 0);
 
 	return fd >= 0 && connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 ? -errno
@@ -84,7 +34,7 @@ int gn_ipc_open(struct gn_ipc *d, struct gn_err *err)
 {
 	const int on = 1;
 
-	d->fd = open_socket();
+	d->fd = gn_socket_open();
 	if (d->fd >= 0)
 		setsockopt(d->fd, SOL_SOCKET, SO_TIMESTAMPNS, &on, sizeof(on));
 	return d->fd < 0 ? gn_fail(err, d->fd, "cannot create the gossip process's IPC socket: %s",
@@ -94,7 +44,7 @@ int gn_ipc_open(struct gn_ipc *d, struct gn_err *err)
 
 int gn_ipc_bind(struct gn_ipc *d, const struct gn_topology *t, uint32_t node, struct gn_err *err)
 {
-	const struct sockaddr_in here = address(t->nodes[node].ip, gn_ipc_port(t));
+	const struct sockaddr_in here = gn_socket_address(t->nodes[node].ip, gn_ipc_port(t));
 
 	d->ip = t->nodes[node].ip;
 	return bind(d->fd, (const struct sockaddr *)&here, sizeof(here)) < 0
@@ -202,7 +152,7 @@ int gn_ipc_read(struct gn_ipc *d)
 int gn_ipc_send(const struct gn_ipc *d, const struct gn_topology *t, uint32_t member, const void *gossip,
 		size_t gossip_size, const void *data, size_t size)
 {
-	const struct sockaddr_in to = address(gn_address_of(t, member), gn_ipc_port(t));
+	const struct sockaddr_in to = gn_socket_address(gn_address_of(t, member), gn_ipc_port(t));
 	uint8_t frame[GN_IPC_HEADER_SIZE] = { [4] = (uint8_t)(gossip_size >> 8), [5] = (uint8_t)gossip_size };
 	struct iovec parts[] = { { frame, sizeof(frame) },
 				 { (void *)(uintptr_t)gossip, gossip_size },

@@ -11,33 +11,16 @@
  * The IPC sockets of other nodes send their programs' data, with a gossip datagram piggybacked on it:
  *
  * 	'G' 'n' 'd' 1 | gossip length (2 bytes, big endian) | gossip datagram | data
- *
- * This module also sizes the buffers and counts the drops of the UDP sockets of node processes.
  */
 #ifndef GN_LIVE_NODE_IPC_SOCKET_H
 #define GN_LIVE_NODE_IPC_SOCKET_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/socket.h>
 
+#include "live/node/socket.h"
 #include "topo/topology.h"
 #include "util/buffer.h"
-#include "util/err.h"
-#include "util/time.h"
-
-/* Buffer sizing and drop counting for the UDP sockets of node processes. */
-
-/* Enlarge the socket's buffers to hold a burst of a few thousand datagrams while the process waits for a
- * CPU. Exceed the system limit if privileged, otherwise use that limit. */
-void gn_socket_enlarge(int fd);
-
-/* Open an enlarged, non-blocking UDP socket at @ip and @port. Return: the socket, or -errno. */
-int gn_socket_bind(uint32_t ip, uint16_t port);
-
-/* Return the number of datagrams that the socket has dropped. */
-uint32_t gn_socket_drops(int fd);
 
 enum gn_ipc_kind {
 	GN_IPC_HELLO = 1, /* from the supervisor: deliver events and data to this address */
@@ -63,8 +46,7 @@ enum {
  * or -errno. */
 int gn_ipc_connect(const struct gn_topology *t, uint32_t node);
 
-/* Send the message @m, followed by the @size bytes of @data, to the node's gossip process. @fd is a socket
- * from gn_ipc_connect(). Return: 0 or a negative errno. */
+/* Send @m and its payload @data on a socket from gn_ipc_connect(). Return: 0 or a negative errno. */
 int gn_ipc_request(int fd, const struct gn_ipc_message *m, const void *data, size_t size);
 
 /* ---- the gossip process's end ---- */
@@ -87,26 +69,18 @@ struct gn_ipc {
 	size_t gossip_size, size; /* lengths of the gossip and of the payload */
 };
 
-/* Create the UDP socket over which a gossip process communicates with user programs. gn_ipc_bind() binds
- * it later. */
 int gn_ipc_open(struct gn_ipc *d, struct gn_err *err);
 int gn_ipc_bind(struct gn_ipc *d, const struct gn_topology *t, uint32_t node, struct gn_err *err);
 
-/*
- * Read one datagram from a gossip process's IPC socket into @d. Return: 1 for a message from the local
- * program's supervisor or for data from another node; 0 if the datagram needs no further handling; -1 if
- * no datagram is pending.
- */
+/* Read one datagram into @d. Return: 1 for a message from the local supervisor or for data from another node;
+ * 0 if the datagram needs no further handling; -1 if none is pending. */
 int gn_ipc_read(struct gn_ipc *d);
 
 /* Send a message to the supervisor of the node's program, if there is one. */
 void gn_ipc_notify(struct gn_ipc *d, const struct gn_ipc_message *m, const void *data, size_t size);
 
-/*
- * Send a program's @data to the IPC socket of the gossip member @member, with the gossip datagram @gossip
- * piggybacked on it. Return: the number of bytes sent; 0 if the two do not fit in one datagram; or a
- * negative errno.
- */
+/* Send a program's @data to @member, with @gossip piggybacked on it. Return: the number of bytes sent; 0 if
+ * the two do not fit in one datagram; or a negative errno. */
 int gn_ipc_send(const struct gn_ipc *d, const struct gn_topology *t, uint32_t member, const void *gossip,
 		size_t gossip_size, const void *data, size_t size);
 

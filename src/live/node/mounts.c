@@ -3,193 +3,19 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <limits.h>
-#include <linux/capability.h>
-#include <pwd.h>
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
 #include "live/node/enter.h"
+#include "live/node/files.h"
 #include "live/node/shared.h"
 #include "live/node/shm.h"
 #include "store/tree.h"
 #include "topo/disk_access.h"
 #include "util/mount.h"
 #include "util/privileges.h"
-#include "util/save.h"
-
-enum { FILE_MAX = 64 << 20 };
-
-/* Per-node files: the copies that the topology key `files:` asks for, and an /etc/passwd and /etc/group
- * that have entries for the program's user. */
-
-struct gn_program_files {
-	/* Per file: the descriptor of a detached mount of the node's copy, or -1 if the file lies in one
-	 * of the node's private directories, such as /tmp. */
-	int *trees;
-	int passwd, group; /* detached mounts of the extended files; -1 if the machine's file has the entry */
-};
-
-/* ---- variable expansion ---- */
-
-int gn_program_file_read(const struct gn_topology *t, uint32_t node, const char *path,
-			 const struct gn_program_user *u, char **ret, size_t *ret_n)
-{
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	struct gn_string expanded;
-	size_t n;
-
-	gn_set_effective_user(u->uid, u->gid);
-	FILE *source = fopen(path, "re");
-	int r = source ? gn_slurp(source, FILE_MAX, &text, &n) : -errno;
-
-	gn_restore_root();
-	if (source)
-		fclose(source);
-	if (r < 0)
-		return r;
-	gn_node_variables_expand(t, node, text, n, gn_string_begin(&expanded));
-	*ret = gn_string_finish(&expanded);
-	*ret_n = expanded.n;
-	return 0;
-}
-
-/* ---- writing the copy ---- */
-
-/* Create a file. Return: 0 or -errno, which is -EEXIST if the file exists. */
-static int write_new(int dir, const char *name, const char *text, size_t n, mode_t mode)
-{
-	GN_CLEANUP(gn_close_p)
-	int fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
-
-	return fd < 0 ? -errno : gn_write_all(fd, text, n);
-}
-
-/* Write a file into a private directory of the node, as the program's user. An existing file is kept, so
- * that the program's changes survive a restart. On a real disk, a power loss must not truncate it. */
-static int write_private(int dir, const char *rest, const char *text, size_t n, bool syncs,
-			 const struct gn_program_user *u)
-{
-	GN_CLEANUP(gn_free_p) char *part = gn_strdup(rest);
-
-	gn_set_effective_user(u->uid, u->gid);
-	for (char *slash = strchr(part, '/'); slash; slash = strchr(slash + 1, '/')) {
-		*slash = '\0';
-		mkdirat(dir, part, 0755);
-		*slash = '/';
-	}
-	const int r = write_new(dir, rest, text, n, 0600);
-	GN_CLEANUP(gn_close_p)
-	int written = r == 0 && syncs ? gn_root_open(dir, rest, O_RDONLY | O_NONBLOCK) : -1;
-
-	if (written >= 0)
-		fsync(written);
-	gn_restore_root();
-	return r == -EEXIST ? 0 : r;
-}
-
-/* Write a file into the node's directory, to be mounted elsewhere. Return: a detached mount, or -errno. */
-static int write_detached(const char *path, const char *text, size_t n, mode_t mode,
-			  const struct gn_program_user *u)
-{
-	unlink(path);
-	int r = write_new(AT_FDCWD, path, text, n, mode);
-
-	if (r == 0 && mode == 0600 && lchown(path, u->uid, u->gid) < 0 && errno != EPERM && errno != EINVAL)
-		r = -errno;
-	return r < 0 ? r : gn_mount_clone(path);
-}
-
-/* ---- mount points ---- */
-
-/* Create the parent directories of @path, owned by @u. */
-static void make_parent_dirs(const char *path, const struct gn_program_user *u)
-{
-	GN_CLEANUP(gn_free_p) char *part = gn_strdup(path);
-
-	for (char *slash = strchr(part + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-		*slash = '\0';
-		if (mkdir(part, 0755) == 0 && chown(part, u->uid, u->gid) < 0)
-			errno = 0; /* the user namespace may map no other user */
-		*slash = '/';
-	}
-}
-
-/* Host directories that are already covered by a writable overlay or mirror. */
-struct overlays {
-	char **dirs;
-	uint32_t n;
-};
-
-/* Return the real path of the nearest existing ancestor of @path. The caller frees it. */
-static char *nearest_dir(const char *path)
-{
-	GN_CLEANUP(gn_free_p) char *part = gn_strdup(path);
-
-	while (*part && access(part, F_OK) < 0)
-		*strrchr(part, '/') = '\0';
-	return *part ? realpath(part, NULL) : NULL;
-}
-
-/* Mount an overlay on @dir. index=off lets the node's program and its commands share the upper directory. */
-static int mount_overlay(const char *dir, const char *own)
-{
-	GN_CLEANUP(gn_free_p) char *upper = gn_format("%s-above", own);
-	GN_CLEANUP(gn_free_p) char *work = gn_format("%s-work", own);
-	GN_CLEANUP(gn_free_p)
-	char *options = gn_format("lowerdir=%s,upperdir=%s,workdir=%s,index=off", dir, upper, work);
-
-	mkdir(upper, 0755);
-	mkdir(work, 0755);
-	const int r = mount("overlay", dir, "overlay", MS_NODEV, options) < 0 ? -errno : 0;
-	/* The kernel creates this directory with mode 0, which would keep its owner from copying the result.
-	 */
-	GN_CLEANUP(gn_free_p) char *inner = gn_format("%s/work", work);
-
-	chmod(inner, 0700);
-	return r;
-}
-
-/* Return whether a file that is created in @dir would be stored in the mount that covers @cover. In a user
- * namespace, an overlay cannot copy up the directories of other users. */
-static bool is_covered_by(const char *dir, const char *cover)
-{
-	struct stat inner, outer;
-
-	return gn_is_below(dir, cover) && !stat(dir, &inner) && !stat(cover, &outer) &&
-	       inner.st_dev == outer.st_dev && !access(dir, W_OK);
-}
-
-/* Create a mount point at @path without changing the host: cover the nearest existing ancestor with an
- * overlay or a mirror, and create the file there. */
-static int make_mount_point(const char *path, const char *own, const struct gn_program_user *u,
-			    struct overlays *all)
-{
-	GN_CLEANUP(gn_free_p) char *dir = nearest_dir(path);
-	bool covered = false;
-
-	if (!dir || !strcmp(dir, "/"))
-		return -ENOENT;
-	for (uint32_t i = 0; i < all->n; i++)
-		covered |= is_covered_by(dir, all->dirs[i]);
-	const int r = covered || mount_overlay(dir, own) == 0 ? 0 : gn_mount_mirror(dir);
-
-	if (r < 0)
-		return r;
-	if (!covered)
-		all->dirs[all->n++] = gn_steal_ptr(&dir);
-	make_parent_dirs(path, u);
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
-
-	gn_close_p(&fd);
-	return fd < 0 && errno != EEXIST ? -errno : 0; /* EEXIST: created before a restart */
-}
-
-/* ---- all files of a node ---- */
 
 /* The private directories: the name in the node's directory of the result, and the mount point in the
  * node. */
@@ -247,125 +73,31 @@ static const struct private_dir *private_dir_of(const char *path, const char **r
 	return NULL;
 }
 
-/* Prepare the node's file number @i. Return: 0, or a negative errno with a message in @err. */
-static int prepare_file(const struct gn_topology *t, uint32_t node, const char *dir,
-			const struct mounts *mounts, uint32_t i, const struct gn_program_user *u,
-			struct overlays *overlays, int *ret, struct gn_err *err)
+static struct gn_file_target target_of(const struct mounts *m, const char *path)
 {
-	const struct gn_named_text *file = &gn_exec_settings(t, node)->files[i];
-	const char *rest;
-	const struct private_dir *private_dir = private_dir_of(file->name, &rest);
-	const int on_disk = disk_tree_of(mounts, file->name, &rest);
-	GN_CLEANUP(gn_free_p) char *own = gn_format("%s/file-%u", dir, i + 1);
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	size_t n;
-	int r = gn_program_file_read(t, node, file->text, u, &text, &n);
+	const char *rest = NULL;
+	const struct private_dir *d = private_dir_of(path, &rest);
+	const int on_disk = disk_tree_of(m, path, &rest);
 
-	if (r < 0)
-		return gn_fail(err, r, "cannot read %s: %s (the program runs as user %u)", file->text,
-			       strerror(-r), u->uid);
-	if (private_dir)
-		r = write_private(on_disk < 0 ? mounts->private_dirs[private_dir - private_dirs] : on_disk,
-				  rest, text, n, on_disk >= 0, u);
-	else if (lstat(file->name, &(struct stat){ 0 }) < 0) /* a mount can cover even a dangling link */
-		r = make_mount_point(file->name, own, u, overlays);
-	if (r == 0 && !private_dir)
-		r = *ret = write_detached(own, text, n, 0600, u);
-	return r < 0 ? gn_fail(err, r, "cannot create %s in the node: %s; try a path below /run or /tmp",
-			       file->name, strerror(-r))
-		     : 0;
+	if (on_disk >= 0)
+		return (struct gn_file_target){ on_disk, rest, true };
+	return (struct gn_file_target){ d ? m->private_dirs[d - private_dirs] : -1, rest, false };
 }
 
-/* Add the line @entry to a copy of /etc/@name, unless that file has the ID @id in its third field. */
-static int add_account(const char *dir, const char *name, unsigned id, const char *entry,
-		       const struct gn_program_user *u, int *ret, struct gn_err *err)
+const char *gn_private_dir(size_t i, const char **ret_at)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("/etc/%s", name);
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
-	GN_CLEANUP(gn_free_p) char *line = NULL;
-	struct gn_string all;
-	bool is_listed = !f;
-	size_t size = 0;
-	FILE *copy = gn_string_begin(&all);
-
-	for (unsigned its; !is_listed && getline(&line, &size, f) > 0;) {
-		const char *password = strchrnul(line, ':');
-
-		is_listed = *password && sscanf(strchrnul(password + 1, ':'), ":%u", &its) == 1 && its == id;
-		fprintf(copy, "%.*s\n", (int)strcspn(line, "\n"), line);
-	}
-	fputs(entry, copy);
-	GN_CLEANUP(gn_free_p) char *text = gn_string_finish(&all);
-	GN_CLEANUP(gn_free_p) char *own = gn_format("%s/%s", dir, name);
-
-	if (is_listed)
-		return 0;
-	*ret = write_detached(own, text, all.n, 0644, u);
-	return *ret < 0 ? gn_fail(err, *ret, "cannot create the node's %s: %s", path, strerror(-*ret)) : 0;
+	if (i >= GN_ARRAY_LEN(private_dirs))
+		return NULL;
+	*ret_at = private_dirs[i].at;
+	return private_dirs[i].name;
 }
 
-/* Some programs do not start unless their user and group have names. A node cannot reach a directory service
- * such as SSSD, so the names must be in its files. */
-static int prepare_accounts(const char *dir, const struct gn_program_user *u, struct gn_program_files *ret,
-			    struct gn_err *err)
+const char *gn_disk_dir(size_t i, const char **ret_at)
 {
-	const struct passwd *p = getpwuid(u->uid);
-	const struct group *g = getgrgid(u->gid);
-	GN_CLEANUP(gn_free_p)
-	char *user = gn_format("%s:x:%u:%u::/run/home:/bin/sh\n", p ? p->pw_name : "node", u->uid, u->gid);
-	GN_CLEANUP(gn_free_p) char *group = gn_format("%s:x:%u:\n", g ? g->gr_name : "node", u->gid);
-
-	return add_account(dir, "passwd", u->uid, user, u, &ret->passwd, err)
-		       ?: add_account(dir, "group", u->gid, group, u, &ret->group, err);
-}
-
-/* Create the node's own copies of the files that the topology lists under `files:`, in the node's
- * directory @dir. Call this function while the whole host file system is still visible. */
-static int program_files_prepare(const struct gn_topology *t, uint32_t node, const char *dir,
-				 const struct mounts *mounts, const struct gn_program_user *u,
-				 struct gn_program_files *ret, struct gn_err *err)
-{
-	const uint32_t n = gn_exec_settings(t, node)->n_files;
-	struct overlays overlays = { .dirs = gn_alloc(n + 1, sizeof(*overlays.dirs)) };
-
-	*ret = (struct gn_program_files){ .trees = gn_alloc(n + 1, sizeof(*ret->trees)),
-					  .passwd = -1,
-					  .group = -1 };
-	int r = 0;
-
-	for (uint32_t i = 0; r == 0 && i < n; i++) {
-		ret->trees[i] = -1;
-		r = prepare_file(t, node, dir, mounts, i, u, &overlays, &ret->trees[i], err);
-	}
-	if (r == 0)
-		r = prepare_accounts(dir, u, ret, err);
-	for (uint32_t i = 0; i < overlays.n; i++)
-		free(overlays.dirs[i]);
-	free(overlays.dirs);
-	return r;
-}
-
-/* Mount the file copies from program_files_prepare() at their target paths in the node. Call this
- * function before the node's file system becomes read-only. */
-static int program_files_mount(const struct gn_program *program, struct gn_program_files *files,
-			       struct gn_err *err)
-{
-	int r = files->passwd < 0 ? 0 : gn_mount_attach(files->passwd, "/etc/passwd");
-
-	if (r == 0 && files->group >= 0)
-		r = gn_mount_attach(files->group, "/etc/group");
-	if (r < 0)
-		return gn_fail(err, r, "cannot mount the node's /etc/passwd and /etc/group: %s",
-			       strerror(-r));
-	for (uint32_t i = 0; r == 0 && i < program->n_files; i++) {
-		r = files->trees[i] < 0 ? 0 : gn_mount_attach(files->trees[i], program->files[i].name);
-		if (r < 0)
-			gn_fail(err, r, "cannot mount the file %s in the node: %s", program->files[i].name,
-				strerror(-r));
-	}
-	free(files->trees);
-	files->trees = NULL;
-	return r;
+	if (i >= GN_ARRAY_LEN(disk_dirs))
+		return NULL;
+	*ret_at = disk_dirs[i].at;
+	return disk_dirs[i].name;
 }
 
 bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, const char *result_dir)
@@ -465,77 +197,6 @@ static int mount_linked_files(const struct gn_program_user *u, struct gn_err *er
 	return 0;
 }
 
-/* ---- user ---- */
-
-static uint32_t getenv_u32(const char *variable)
-{
-	const char *text = getenv(variable);
-
-	return text ? (uint32_t)strtoul(text, NULL, 10) : 0;
-}
-
-struct gn_program_user gn_invoking_user(void)
-{
-	const uid_t uid = geteuid() ? geteuid() : getenv_u32("SUDO_UID");
-	const gid_t gid = geteuid() ? getegid() : getenv_u32("SUDO_GID");
-
-	return (struct gn_program_user){ uid, gid || geteuid() ? gid : uid };
-}
-
-int gn_program_user(const struct gn_program *program, uint32_t runner, struct gn_program_user *ret,
-		    struct gn_err *err)
-{
-	const struct gn_program_user invoking = gn_invoking_user();
-	const struct passwd *named = program->user ? getpwnam(program->user) : NULL;
-
-	if (program->user && !named)
-		return gn_fail(err, -EINVAL, "user %s does not exist on this machine", program->user);
-	if (named)
-		*ret = (struct gn_program_user){ named->pw_uid, named->pw_gid };
-	else if (invoking.uid)
-		*ret = invoking;
-	else
-		*ret = (struct gn_program_user){ GN_NODE_UID + runner, GN_NODE_UID + runner };
-	return 0;
-}
-
-/* A dumpable process keeps one capability, so that the programs that it starts cannot trace it. The kernel
- * honors CAP_WAKE_ALARM only in the initial user namespace, and exec removes it. */
-static int switch_user(const struct gn_program_user *u, bool dumpable, struct gn_err *err)
-{
-	const struct gn_confinement c = { .user = &(struct gn_user){ .uid = u->uid, .gid = u->gid },
-					  .capabilities = dumpable ? UINT64_C(1) << CAP_WAKE_ALARM : 0,
-					  .is_dumpable = dumpable };
-
-	return u->uid ? gn_confine_process(&c, err) : gn_switch_user(c.user, err);
-}
-
-int gn_program_switch_user(const struct gn_program_user *u, struct gn_err *err)
-{
-	return switch_user(u, false, err);
-}
-
-int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_err *err)
-{
-	return switch_user(u, true, err);
-}
-
-const char *gn_private_dir(size_t i, const char **ret_at)
-{
-	if (i >= GN_ARRAY_LEN(private_dirs))
-		return NULL;
-	*ret_at = private_dirs[i].at;
-	return private_dirs[i].name;
-}
-
-const char *gn_disk_dir(size_t i, const char **ret_at)
-{
-	if (i >= GN_ARRAY_LEN(disk_dirs))
-		return NULL;
-	*ret_at = disk_dirs[i].at;
-	return disk_dirs[i].name;
-}
-
 /* ---- mounts ---- */
 
 /* A mount point is at the real path, such as /run/x for /var/run/x. */
@@ -581,7 +242,7 @@ static int clone_disk_dirs(const char *node, const struct gn_program_user *u, st
 		char *path = gn_format("/proc/self/fd/%d/nodes/%s/%s", top, node, d->name);
 		const char *on_disk = strstr(path, "nodes/");
 
-		make_parent_dirs(path, u);
+		gn_make_parent_dirs_for(path, u);
 		const int tree = make_dir(top, on_disk, d->mode, u) ?: gn_shm_clone(top, on_disk);
 
 		if (tree < 0)
@@ -596,7 +257,7 @@ static int mount_disk_dirs(const struct mounts *m, const struct gn_program_user 
 	int r = 0;
 
 	if (m->n_disk_dirs)
-		make_parent_dirs(GN_PROGRAM_HOME "/", u);
+		gn_make_parent_dirs_for(GN_PROGRAM_HOME "/", u);
 	for (size_t i = 0; r == 0 && i < m->n_disk_dirs; i++)
 		r = access(disk_dirs[i].at, F_OK) ? 0 : gn_mount_attach(m->disk_dirs[i], disk_dirs[i].at);
 	return r;
@@ -611,7 +272,7 @@ static int restore_work_dir(int tree, const char *path, const struct gn_program_
 		return 0;
 	if (gn_mount_read_only(tree, "") < 0)
 		return -errno;
-	make_parent_dirs(path, u);
+	gn_make_parent_dirs_for(path, u);
 	mkdir(path, 0755);
 	return gn_mount_attach(tree, path);
 }
@@ -623,7 +284,7 @@ static int mount_self(int self, const struct gn_program_user *u, struct gn_err *
 
 	if (self < 0)
 		return 0;
-	make_parent_dirs(path, u);
+	gn_make_parent_dirs_for(path, u);
 	gn_set_effective_user(u->uid, u->gid);
 	GN_CLEANUP(gn_close_p) int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0755);
 
@@ -736,7 +397,12 @@ static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir
 			return gn_fail(err, ret->writable[i], "cannot bind-mount the writable path %s: %s",
 				       program->writable[i], strerror(-ret->writable[i]));
 	}
-	return program_files_prepare(t, node, dir, ret, u, &ret->files, err);
+	GN_CLEANUP(gn_free_p)
+	struct gn_file_target *targets = gn_alloc(program->n_files + 1, sizeof(*targets));
+
+	for (uint32_t i = 0; i < program->n_files; i++)
+		targets[i] = target_of(ret, program->files[i].name);
+	return gn_program_files_prepare(t, node, dir, targets, u, &ret->files, err);
 }
 
 /* The detached mounts are closed with all other descriptors when the program starts. */
@@ -755,7 +421,7 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 	if (r == 0)
 		r = mount_linked_files(u, err);
 	if (r == 0)
-		r = program_files_mount(program, &mounts.files, err);
+		r = gn_program_files_mount(program, &mounts.files, err);
 	if (r == 0)
 		r = mount_private_dirs(&mounts, gn_node_work_dir(t, node), u, err);
 	for (size_t i = 0; r == 0 && program->writable[i]; i++) {

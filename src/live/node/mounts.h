@@ -1,45 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The file system and user of a program in a node: the host's file system, mounted read-only, plus private
- * writable directories such as /tmp and /run. This module also creates the per-node files, such as those of
- * the topology key `files:`.
- */
+/* The file system of a program in a node: the machine's files, read-only except for the `writable` paths,
+ * plus private directories such as /tmp and /run, which are stored in the result directory. */
 #ifndef GN_LIVE_NODE_MOUNTS_H
 #define GN_LIVE_NODE_MOUNTS_H
 
 #include <sys/types.h>
 
+#include "live/node/user.h"
 #include "topo/variables.h"
-#include "util/ip.h"
-
-/* The user and group that a program runs as. */
-struct gn_program_user {
-	uid_t uid;
-	gid_t gid;
-};
 
 /* Directory in a node that holds the gossipnet executable, for `gossipnet app`. */
 #define GN_PROGRAM_OWN_BIN "/run/bin"
 #define GN_PROGRAM_HOME	   "/run/home" /* the only part of /run that survives a power loss */
 #define GN_PROGRAM_LOCKS   "/run/lock" /* the target of /var/lock */
-
-/* Return the user who started gossipnet, or who invoked sudo. */
-struct gn_program_user gn_invoking_user(void);
-
-/*
- * Choose the user that a node's program runs as: the user that the topology names, otherwise the user who
- * started gossipnet (under sudo, the invoking user). If root started gossipnet, derive a separate UID from
- * @runner, the index of the node's process. Return: 0, or -EINVAL if the named user does not exist.
- */
-int gn_program_user(const struct gn_program *program, uint32_t runner, struct gn_program_user *ret,
-		    struct gn_err *err);
-
-/* Switch permanently to user @u, and drop all capabilities unless @u is root. */
-int gn_program_switch_user(const struct gn_program_user *u, struct gn_err *err);
-
-/* Like gn_program_switch_user(), but the main process of a rootless run can still open the caller's
- * namespaces. For a process that is not dumpable, that would need capabilities outside the user namespace. */
-int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_err *err);
 
 /* Return the name of the subdirectory that stores a node's @i-th private directory, or NULL after the last.
  * @ret_at receives its path in the node. */
@@ -78,9 +51,5 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 /* Enter the mount namespace @namespace of @node for good, and give it the present mount of the real disk. */
 int gn_node_mounts_replace_disk(const struct gn_topology *t, uint32_t node, int namespace,
 				struct gn_err *err);
-
-/* Read @path as user @u and expand the variables of @node. The caller frees @ret. Return: 0 or -errno. */
-int gn_program_file_read(const struct gn_topology *t, uint32_t node, const char *path,
-			 const struct gn_program_user *u, char **ret, size_t *ret_n);
 
 #endif

@@ -7,14 +7,11 @@
 #ifndef GN_LIVE_NODE_PROCESS_H
 #define GN_LIVE_NODE_PROCESS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "topo/topology.h"
 #include "util/environment.h"
-#include "util/err.h"
 #include "util/loop.h"
-#include "util/time.h"
 
 struct gn_shared;
 
@@ -39,11 +36,8 @@ struct gn_node_job {
 	gn_time restarted_at; /* time of the restart, CLOCK_MONOTONIC */
 };
 
-/*
- * Operations of one kind of node process (gossip process or user program). @common is the state that
- * open() returned. prepare() and run() are called in child processes, and all other operations in the main
- * process.
- */
+/* @common is the state that open() returned. prepare() and run() are called in child processes, and all other
+ * operations in the main process. */
 struct gn_process_type {
 	/* The process is init of its own PID namespace, so all its descendants die with it. */
 	bool own_pids;
@@ -74,11 +68,11 @@ struct gn_process_type {
 	void (*go)(void *common, gn_time start);
 
 	/*
-	 * Announce that @node restarts for the @life-th time, at @born (CLOCK_MONOTONIC). The new process
-	 * either was forked in advance and waits for this call, or is forked next. NULL if processes of
-	 * this type are never forked in advance.
+	 * Announce that @node restarts for the @generation-th time, at @born (CLOCK_MONOTONIC). The new
+	 * process either was forked in advance and waits for this call, or is forked next. NULL if processes
+	 * of this type are never forked in advance.
 	 */
-	void (*begin)(void *common, uint32_t node, uint32_t life, gn_time born);
+	void (*begin)(void *common, uint32_t node, uint32_t generation, gn_time born);
 
 	/* Send SIGTERM (leave the cluster), SIGSTOP, SIGCONT or SIGKILL to a node's process, and update
 	 * the related state in shared memory. */

@@ -4,8 +4,6 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 
-#include "util/util.h"
-
 static size_t total_size(const struct gn_shared *s)
 {
 	return s->page_size + s->n * s->slice_size;

@@ -12,13 +12,8 @@
 #ifndef GN_LIVE_NODE_SHARED_H
 #define GN_LIVE_NODE_SHARED_H
 
-#include <stdatomic.h>
-#include <stdbool.h>
-
 #include "link/stream_queue.h"
 #include "live/node/event_table.h"
-#include "util/err.h"
-#include "util/time.h"
 
 /* The column `kind` of the table `crash`. */
 enum gn_crash_kind {
@@ -136,11 +131,8 @@ unsigned gn_lateness_bucket(gn_dur lateness);
 /* Return the exclusive upper bound, in ns, of a bucket of the timer lateness histogram. */
 gn_dur gn_lateness_upper(unsigned bucket);
 
-/*
- * Estimate the percentile @percent of the timer lateness histogram @buckets, in ns. Return: the upper
- * bound of the bucket that contains the percentile (the lower bound for the last bucket, which is
- * unbounded), or -1 if the histogram is empty.
- */
+/* Return the upper bound, in ns, of the bucket that contains the percentile @percent (the lower bound for the
+ * last bucket, which is unbounded), or -1 if the histogram is empty. */
 int64_t gn_lateness_quantile(const uint64_t buckets[GN_LATENESS_BUCKETS], unsigned percent);
 
 /* Statistics of one node. Only the node writes them, except that the parent resets some at a restart. They
@@ -271,11 +263,8 @@ struct gn_node_mapping {
 	size_t page_size, slice_size;
 };
 
-/*
- * In a node process, map the parts of the shared memory @s that @member may use: the control page and its
- * own region. Afterwards, call gn_shared_done() on @s to unmap the other nodes' regions, which were
- * inherited from the parent. Release @own with gn_node_mapping_done().
- */
+/* In a node process, map the control page and the slice of @member. Then call gn_shared_done() on @s to unmap
+ * the inherited slices of other nodes. Release @own with gn_node_mapping_done(). */
 int gn_node_mapping_init(struct gn_node_mapping *own, const struct gn_shared *s, uint32_t member,
 			 struct gn_err *err);
 void gn_node_mapping_done(struct gn_node_mapping *own);

@@ -23,7 +23,6 @@ int gn_triggers_fd(void);
 /* Begin to count the events of @t from zero. */
 void gn_trigger_arm(const struct gn_trigger *t);
 
-/* Return whether the armed trigger @t has fired. */
 bool gn_trigger_has_fired(const struct gn_trigger *t);
 
 struct gn_firing {

@@ -7,19 +7,16 @@
 #include <limits.h>
 #include <mntent.h>
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "live/process/scope.h"
 #include "util/cleaner.h"
+#include "util/compat.h"
 #include "util/held_dir.h"
 #include "util/log.h"
 #include "util/proc.h"
 #include "util/sysctl.h"
-#include "util/time.h"
-#include "util/util.h"
-#include "util/compat.h"
 
 enum {
 	REMOVE_TRIES = 500, /* 20 ms apart; dying processes leave their cgroups quickly */
@@ -85,7 +82,6 @@ static char *node_dir(const struct hierarchy *h, const char *node)
 
 /* ---- mount points ---- */
 
-/* Return whether a file contains @word. */
 static bool has_word(const char *dir, const char *file, const char *word)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, file);

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* CPU and memory limits for node processes, implemented with cgroup v1 or v2, whichever is mounted. A
- * separate process removes the cgroups of a run, even if the run is killed with SIGKILL. */
+/*
+ * CPU and memory limits for node processes, implemented with cgroup v1 or v2, whichever is mounted. A
+ * separate process removes the cgroups of a run, even if the run is killed with SIGKILL. A run also holds
+ * them with flock(), and the next run removes those that nobody holds. The module reads the limits of
+ * gossipnet's own cgroup as well.
+ */
 #ifndef GN_LIVE_PROCESS_CGROUPS_H
 #define GN_LIVE_PROCESS_CGROUPS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "topo/topology.h"
-#include "util/err.h"
 
 struct gn_cgroups;
 

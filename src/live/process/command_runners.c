@@ -10,12 +10,6 @@
 #include "util/compat.h"
 #include "util/spawn.h"
 
-/*
- * Connects the coordinator of a distributed run to the command runners of its agents. The proxy stands
- * for them in the coordinator, and each agent has a server. These functions correspond to those of
- * command_runners.h.
- */
-
 #define FORWARD_BUDGET (2 * GN_MSEC)
 
 /* The payload of GN_MESSAGE_COMMAND. */
@@ -31,7 +25,7 @@ struct forwarded_report {
 	struct gn_command_report report;
 };
 
-/* ---- the coordinator ---- */
+/* ---- the coordinator's proxy for the runners of its agents ---- */
 
 struct queued_report {
 	struct queued_report *next;
@@ -153,7 +147,7 @@ static void command_proxy_free(struct gn_command_proxy *p)
 	free(p);
 }
 
-/* ---- an agent ---- */
+/* ---- an agent's server for that proxy ---- */
 
 struct gn_command_server {
 	const struct gn_topology *t;
@@ -252,83 +246,86 @@ struct gn_command_runners {
 	struct runner of[]; /* indexed by node */
 };
 
-int gn_command_runners_fd(const struct gn_command_runners *k)
+/* ---- the interface ---- */
+
+int gn_command_runners_fd(const struct gn_command_runners *runners)
 {
-	return k->proxy ? k->proxy->epoll : k->epoll;
+	return runners->proxy ? runners->proxy->epoll : runners->epoll;
 }
 
-uint32_t gn_command_runners_left(const struct gn_command_runners *k)
+uint32_t gn_command_runners_left(const struct gn_command_runners *runners)
 {
-	return k->proxy ? command_proxy_left(k->proxy) : k->left;
+	return runners->proxy ? command_proxy_left(runners->proxy) : runners->left;
 }
 
-bool gn_command_runners_run(struct gn_command_runners *k, uint32_t node, uint32_t command)
+bool gn_command_runners_run(struct gn_command_runners *runners, uint32_t node, uint32_t command)
 {
-	if (k->proxy) {
-		command_proxy_run(k->proxy, node, command);
+	if (runners->proxy) {
+		command_proxy_run(runners->proxy, node, command);
 		return true;
 	}
-	return send(k->of[node].socket, &command, sizeof(command), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+	return send(runners->of[node].socket, &command, sizeof(command), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
 }
 
-int gn_command_runners_switch_power(struct gn_command_runners *k, uint32_t node, bool on, struct gn_err *err)
+int gn_command_runners_switch_power(struct gn_command_runners *runners, uint32_t node, bool on,
+				    struct gn_err *err)
 {
-	const int socket = k->of[node].socket;
+	const int socket = runners->of[node].socket;
 
-	if (!k->of[node].pid)
+	if (!runners->of[node].pid)
 		return 0;
 	gn_wait_for(socket, POLLOUT, gn_now() + POWER_TIMEOUT);
-	return gn_command_runners_run(k, node, on ? GN_REQUEST_POWER_ON : GN_REQUEST_POWER_OFF)
+	return gn_command_runners_run(runners, node, on ? GN_REQUEST_POWER_ON : GN_REQUEST_POWER_OFF)
 		       ? 0
 		       : gn_fail(err, -ETIMEDOUT, "its command supervisor process does not respond");
 }
 
 /* Receive and validate a report. A runner has the privileges of its commands, and is equally
  * untrusted. */
-static bool receive(const struct gn_command_runners *k, int socket, struct gn_command_report *ret)
+static bool receive(const struct gn_command_runners *runners, int socket, struct gn_command_report *ret)
 {
 	const ssize_t n = recv(socket, ret, sizeof(*ret), MSG_DONTWAIT);
 
 	if (n <= (ssize_t)offsetof(struct gn_command_report, output))
 		return false;
 	((char *)ret)[n - 1] = ret->reason.text[sizeof(ret->reason.text) - 1] = '\0';
-	return ret->command < k->t->n_commands && ret->outcome <= GN_COMMAND_ERROR;
+	return ret->command < runners->t->n_commands && ret->outcome <= GN_COMMAND_ERROR;
 }
 
-int gn_command_runners_read(struct gn_command_runners *k, uint32_t *ret_node, struct gn_command_report *ret,
-			    struct gn_err *err)
+int gn_command_runners_read(struct gn_command_runners *runners, uint32_t *ret_node,
+			    struct gn_command_report *ret, struct gn_err *err)
 {
 	struct epoll_event e;
 
-	if (k->proxy)
-		return command_proxy_read(k->proxy, ret_node, ret);
-	while (epoll_wait(k->epoll, &e, 1, 0) > 0) {
-		const int socket = k->of[e.data.u32].socket;
+	if (runners->proxy)
+		return command_proxy_read(runners->proxy, ret_node, ret);
+	while (epoll_wait(runners->epoll, &e, 1, 0) > 0) {
+		const int socket = runners->of[e.data.u32].socket;
 
 		*ret_node = e.data.u32;
-		if (receive(k, socket, ret))
+		if (receive(runners, socket, ret))
 			return 1;
-		epoll_ctl(k->epoll, EPOLL_CTL_DEL, socket, NULL);
-		k->left--;
-		if (!k->stopping)
+		epoll_ctl(runners->epoll, EPOLL_CTL_DEL, socket, NULL);
+		runners->left--;
+		if (!runners->stopping)
 			return gn_fail(err, -ECHILD, "node %s: its command supervisor process died",
-				       k->t->nodes[*ret_node].name);
+				       runners->t->nodes[*ret_node].name);
 	}
 	return 0;
 }
 
-int gn_command_runners_forward(struct gn_command_runners *k, struct gn_err *err)
+int gn_command_runners_forward(struct gn_command_runners *runners, struct gn_err *err)
 {
-	return k && k->server ? command_server_forward(k->server, err) : 0;
+	return runners && runners->server ? command_server_forward(runners->server, err) : 0;
 }
 
 /* Start the command runner of @o->node as the init process of a new PID namespace. */
-static int start_one(struct gn_command_runners *k, const struct gn_network *net,
+static int start_one(struct gn_command_runners *runners, const struct gn_network *net,
 		     struct gn_command_runner_options *o, struct gn_err *err)
 {
 	struct epoll_event e = { .events = EPOLLIN, .data.u32 = o->node };
 
-	o->enter.node = k->t->nodes[o->node].name;
+	o->enter.node = runners->t->nodes[o->node].name;
 	o->enter.netns = gn_network_netns(net, o->node);
 	const struct gn_spawn_options options = { .name = "its command supervisor",
 						  .clone_flags = CLONE_NEWPID,
@@ -343,40 +340,40 @@ static int start_one(struct gn_command_runners *k, const struct gn_network *net,
 		_exit(gn_command_runner_main(o));
 	if (pid < 0)
 		return gn_wrap(err, pid, "node %s", o->enter.node);
-	k->of[o->node] = (struct runner){ pid, o->socket };
-	k->left++;
-	k->starting++;
-	return epoll_ctl(k->epoll, EPOLL_CTL_ADD, o->socket, &e) < 0
+	runners->of[o->node] = (struct runner){ pid, o->socket };
+	runners->left++;
+	runners->starting++;
+	return epoll_ctl(runners->epoll, EPOLL_CTL_ADD, o->socket, &e) < 0
 		       ? gn_fail(err, -errno, "cannot monitor the node's command supervisor: epoll_ctl: %m")
 		       : 0;
 }
 
 /* Wait until at most @most runners are still starting. */
-static int await(struct gn_command_runners *k, uint32_t most, const struct gn_cancel_check *cancel,
+static int await(struct gn_command_runners *runners, uint32_t most, const struct gn_cancel_check *cancel,
 		 struct gn_err *err)
 {
 	struct gn_command_report report;
 	uint32_t node;
 
-	while (k->starting > most) {
-		const int r = gn_command_runners_read(k, &node, &report, err);
+	while (runners->starting > most) {
+		const int r = gn_command_runners_read(runners, &node, &report, err);
 
 		if (r < 0)
 			return r;
 		if (r && report.outcome == GN_COMMAND_ERROR)
 			return gn_fail(err, -ECHILD, "cannot run commands in node %s: %s",
-				       k->t->nodes[node].name, report.reason.text);
+				       runners->t->nodes[node].name, report.reason.text);
 		if (!r && !gn_keep_waiting(cancel))
 			return gn_fail(err, -EINTR, "interrupted during startup; no result was written");
-		k->starting -= (uint32_t)r;
+		runners->starting -= (uint32_t)r;
 	}
 	return 0;
 }
 
-static int start_all(struct gn_command_runners *k, const struct gn_network *net, const char *dir,
+static int start_all(struct gn_command_runners *runners, const struct gn_network *net, const char *dir,
 		     const struct gn_cancel_check *cancel, struct gn_err *err)
 {
-	const struct gn_topology *t = k->t;
+	const struct gn_topology *t = runners->t;
 	GN_CLEANUP(gn_close_p) int hosts = -1;
 	GN_CLEANUP(gn_close_p) int self = pidfd_open(getpid(), 0);
 	int r = self < 0 ? gn_fail(err, -errno, "cannot open a process file descriptor: pidfd_open: %m")
@@ -388,80 +385,85 @@ static int start_all(struct gn_command_runners *k, const struct gn_network *net,
 	for (const struct gn_command_plan *c = t->commands; c < t->commands + t->n_commands; c++) {
 		for (uint32_t i = 0; r == 0 && i < c->n_nodes; i++) {
 			o.node = c->nodes[i];
-			r = k->of[o.node].pid || !gn_is_local(t, o.node) ? 0 : start_one(k, net, &o, err);
+			r = runners->of[o.node].pid || !gn_is_local(t, o.node)
+				    ? 0
+				    : start_one(runners, net, &o, err);
 			if (r == 0)
-				r = await(k, STARTING_MAX, cancel, err);
+				r = await(runners, STARTING_MAX, cancel, err);
 		}
 	}
-	return r < 0 ? r : await(k, 0, cancel, err);
+	return r < 0 ? r : await(runners, 0, cancel, err);
 }
 
 int gn_command_runners_new(const struct gn_topology *t, const struct gn_network *net, const char *dir,
 			   struct gn_dispatcher *dispatcher, const struct gn_cancel_check *cancel,
 			   struct gn_command_runners **ret, struct gn_err *err)
 {
-	struct gn_command_runners *k = gn_alloc(1, sizeof(*k) + t->n_nodes * sizeof(*k->of));
+	struct gn_command_runners *runners =
+		gn_alloc(1, sizeof(*runners) + t->n_nodes * sizeof(*runners->of));
 
-	k->t = t;
-	k->epoll = epoll_create1(EPOLL_CLOEXEC);
-	int r = k->epoll < 0 ? gn_fail(err, -errno, "cannot wait for the commands that run in the nodes: %m")
-			     : 0;
+	runners->t = t;
+	runners->epoll = epoll_create1(EPOLL_CLOEXEC);
+	int r = runners->epoll < 0
+			? gn_fail(err, -errno, "cannot wait for the commands that run in the nodes: %m")
+			: 0;
 
 	if (r == 0 && t->n_commands)
-		r = start_all(k, net, dir, cancel, err);
+		r = start_all(runners, net, dir, cancel, err);
 	if (r == 0 && t->n_commands && dispatcher) {
-		k->server = gn_memdup(&(struct gn_command_server){ .t = t, .d = dispatcher, .local = k },
-				      sizeof(*k->server));
-		gn_dispatcher_on(dispatcher, GN_MESSAGE_COMMAND, on_request, k->server);
+		runners->server =
+			gn_memdup(&(struct gn_command_server){ .t = t, .d = dispatcher, .local = runners },
+				  sizeof(*runners->server));
+		gn_dispatcher_on(dispatcher, GN_MESSAGE_COMMAND, on_request, runners->server);
 	}
 	if (r < 0)
-		gn_command_runners_free(k);
+		gn_command_runners_free(runners);
 	else
-		*ret = k;
+		*ret = runners;
 	return r;
 }
 
-int gn_command_runners_use_agents(struct gn_command_runners *k, struct gn_dispatcher *agents,
+int gn_command_runners_use_agents(struct gn_command_runners *runners, struct gn_dispatcher *agents,
 				  struct gn_err *err)
 {
-	return k->t->n_commands ? command_proxy_new(k->t, agents, &k->proxy, err) : 0;
+	return runners->t->n_commands ? command_proxy_new(runners->t, agents, &runners->proxy, err) : 0;
 }
 
-void gn_command_runners_stop(struct gn_command_runners *k)
+void gn_command_runners_stop(struct gn_command_runners *runners)
 {
-	k->stopping = true;
-	if (k->proxy)
-		command_proxy_stop(k->proxy, false);
-	for (uint32_t v = 0; v < k->t->n_nodes; v++)
-		if (k->of[v].pid)
-			shutdown(k->of[v].socket, SHUT_WR);
+	runners->stopping = true;
+	if (runners->proxy)
+		command_proxy_stop(runners->proxy, false);
+	for (uint32_t v = 0; v < runners->t->n_nodes; v++)
+		if (runners->of[v].pid)
+			shutdown(runners->of[v].socket, SHUT_WR);
 }
 
-void gn_command_runners_abort(struct gn_command_runners *k)
+void gn_command_runners_abort(struct gn_command_runners *runners)
 {
-	if (k->proxy)
-		command_proxy_stop(k->proxy, true);
-	for (uint32_t v = 0; v < k->t->n_nodes; v++)
-		if (k->of[v].pid)
-			kill(k->of[v].pid, SIGUSR1);
+	if (runners->proxy)
+		command_proxy_stop(runners->proxy, true);
+	for (uint32_t v = 0; v < runners->t->n_nodes; v++)
+		if (runners->of[v].pid)
+			kill(runners->of[v].pid, SIGUSR1);
 }
 
-struct gn_command_runners *gn_command_runners_free(struct gn_command_runners *k)
+struct gn_command_runners *gn_command_runners_free(struct gn_command_runners *runners)
 {
-	if (!k)
+	if (!runners)
 		return NULL;
-	for (uint32_t v = 0; v < k->t->n_nodes; v++)
-		if (k->of[v].pid)
-			kill(k->of[v].pid, SIGKILL);
-	for (uint32_t v = 0; v < k->t->n_nodes; v++) {
-		if (!k->of[v].pid)
+	for (uint32_t v = 0; v < runners->t->n_nodes; v++)
+		if (runners->of[v].pid)
+			kill(runners->of[v].pid, SIGKILL);
+	for (uint32_t v = 0; v < runners->t->n_nodes; v++) {
+		if (!runners->of[v].pid)
 			continue;
-		gn_reap(k->of[v].pid);
-		close(k->of[v].socket);
+		gn_reap(runners->of[v].pid);
+		close(runners->of[v].socket);
 	}
-	command_proxy_free(k->proxy);
-	command_server_free(k->server);
-	gn_close_p(&k->epoll);
-	free(k);
+	command_proxy_free(runners->proxy);
+	command_server_free(runners->server);
+	gn_close_p(&runners->epoll);
+	free(runners);
 	return NULL;
 }

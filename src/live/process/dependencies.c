@@ -339,7 +339,6 @@ static int add_group(struct gn_dependencies *d, const struct gn_group *g, struct
 	return check_images(d, g, err);
 }
 
-/* Wait for the progress of the local programs. */
 static int watch_progress(struct gn_dependencies *d, struct gn_err *err)
 {
 	for (uint32_t v = 0; v < d->t->n_nodes; v++) {

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The life cycle of the node processes: startup through fork servers, faults, reaping and shutdown. */
 #include "live/process/processes.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <string.h>
@@ -278,6 +276,8 @@ int gn_nodes_restart(struct gn_nodes *n, uint32_t node, gn_time born, const stru
 	return r;
 }
 
+/* ---- fork servers ---- */
+
 /*
  * Fork servers create the initial node processes, one server per process type, as children of the main
  * process (CLONE_PARENT). The main process holds a file descriptor per node, which each direct child would
@@ -484,7 +484,6 @@ static uint64_t ring_capacity(const struct gn_topology *t)
 	return capacity;
 }
 
-/* Return whether the schedule starts the node's program later. */
 static bool starts_later(const struct gn_nodes *n, uint32_t node)
 {
 	const struct gn_program *program = n->topology->nodes[node].program;

@@ -4,14 +4,10 @@
 #ifndef GN_LIVE_PROCESS_PROCESSES_H
 #define GN_LIVE_PROCESS_PROCESSES_H
 
-#include <sys/types.h>
-
 #include "live/net/network.h"
 #include "live/node/process.h"
 #include "live/node/shared.h"
 #include "live/process/cgroups.h"
-#include "topo/topology.h"
-#include "util/loop.h"
 
 struct gn_node_process {
 	const struct gn_process_type *type; /* NULL if nothing runs in this node */
@@ -74,11 +70,8 @@ int gn_nodes_init(struct gn_nodes *n, const struct gn_topology *t, const struct 
 /* Start the helper processes that will fork the nodes' processes. Call this before the network is built. */
 int gn_fork_servers_open(struct gn_nodes *n, struct gn_err *err);
 
-/*
- * Start more of the node processes, without blocking. Call this function repeatedly until n->alive equals
- * n->n_initial. While the network is being built, @wired is the number of nodes connected so far;
- * afterwards it is GN_NONE.
- */
+/* Start more processes, without blocking. Repeat the call until n->alive equals n->n_initial. @wired is the
+ * number of nodes connected so far, or GN_NONE once the network is built. */
 int gn_nodes_start(struct gn_nodes *n, const struct gn_network *net, uint32_t wired, struct gn_err *err);
 
 /* Update n->ready, the number of node processes that have completed their setup, without blocking. */
@@ -158,11 +151,8 @@ void gn_nodes_finish(struct gn_nodes *n, uint32_t node);
  */
 int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network *net, struct gn_err *err);
 
-/*
- * Restart @node, whose previous processes have exited, using the processes that gn_nodes_prepare() forked
- * in advance if there are any. @born is the time of the restart (CLOCK_MONOTONIC). The node does not
- * publish events that were planned for an earlier time.
- */
+/* Restart @node, whose processes have exited, with those from gn_nodes_prepare() if there are any. The node
+ * does not publish events that were planned before @born, the time of the restart (CLOCK_MONOTONIC). */
 int gn_nodes_restart(struct gn_nodes *n, uint32_t node, gn_time born, const struct gn_network *net,
 		     struct gn_err *err);
 

@@ -11,7 +11,6 @@
 #include "util/proc.h"
 #include "util/spawn.h"
 #include "util/text.h"
-#include "util/util.h"
 
 enum { MAX_REQUESTS = 10, MOVE_TRIES = 2500, MOVE_POLL_MS = 4, TEXT_MAX = 65536 };
 

@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 
 #include "topo/addresses.h"
-#include "topo/ethernet.h"
 
 static void add(struct gn_address_keys *a, struct gn_address_key key, uint32_t node)
 {

@@ -3,7 +3,6 @@
 
 #include <string.h>
 #include <sys/syscall.h>
-#include <unistd.h>
 
 #include "live/netlink/netlink.h"
 

@@ -5,7 +5,6 @@
 #define GN_LIVE_SHAPER_BPF_H
 
 #include <linux/bpf.h>
-#include <stdint.h>
 
 #include "util/err.h"
 

@@ -7,7 +7,6 @@
 #include <linux/pkt_cls.h>
 #include <string.h>
 
-#include "gossipnet/protocol.h"
 #include "live/netlink/request.h"
 #include "live/shaper/address_keys.h"
 #include "live/shaper/bpf.h"
@@ -308,7 +307,6 @@ static int create_tables(struct gn_cut *c, struct gn_err *err)
 	return gn_bpf_array(c->tables_size, &c->tables, err);
 }
 
-/* Create the map from address to node. */
 static int create_address_map(struct gn_cut *c, const struct gn_topology *t, struct gn_err *err)
 {
 	GN_CLEANUP(gn_address_keys_done) struct gn_address_keys all;

@@ -14,7 +14,6 @@
 
 #include "live/netlink/netlink.h"
 #include "topo/schedule/active_faults.h"
-#include "topo/topology.h"
 
 struct gn_cut;
 

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "topo/ethernet.h"
-#include "util/ip.h"
 
 _Static_assert(offsetof(struct gn_frame, data) ==
 		       offsetof(struct gn_frame, offload) + sizeof(struct virtio_net_hdr),

@@ -13,7 +13,7 @@ enum gn_frame_stage {
 	GN_BEFORE_LINK, /* in the queue of a switch's shared rate */
 	GN_ON_LINK,
 	GN_AFTER_LINK, /* like GN_BEFORE_LINK */
-	/* The remaining stages occur only in distributed runs; see crossings.h. */
+	/* The remaining stages occur only in distributed runs; see user/links.h. */
 	GN_ENTERING,   /* about to enter a link that this machine models */
 	GN_ARRIVING,   /* on a link that another machine models */
 	GN_EXPORTED,   /* the headers of a frame that another machine will deliver */
@@ -46,7 +46,6 @@ struct gn_frame {
 	uint8_t data[];
 };
 
-/* Return the node that sends into a link direction. */
 static inline uint32_t gn_sender_of(const struct gn_topology *t, uint32_t direction)
 {
 	return t->links[direction / 2].node[direction % 2];

@@ -14,11 +14,8 @@
 
 #include "live/netlink/netlink.h"
 
-/*
- * Queue the netlink requests that add a clsact qdisc to the interface @index. That interface and `lo` must
- * be down. @links is the number of links in the whole network, which decides whether the qdisc uses
- * numbered filter blocks (large networks only). @what describes the request in error messages.
- */
+/* Add a clsact qdisc to the interface @index, which must be down, like `lo`. The network's number of @links
+ * decides whether the blocks are numbered. @what describes the request in error messages. */
 void gn_hooks_queue(struct gn_nl_batch *b, uint32_t links, uint32_t index, const char *what);
 
 /* Readdress the tc @filter request from its interface to the numbered filter block, if the number of @links

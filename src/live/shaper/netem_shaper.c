@@ -2,7 +2,6 @@
 #include "live/shaper/netem_shaper.h"
 
 #include "live/shaper/bpf.h"
-#include "live/shaper/readback.h"
 #include "live/shaper/tap_programs.h"
 
 /* Return the host or router in whose namespace @queue is, or GN_NONE for the namespace of the switches. */

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/qdisc.h"
 
-#include <inttypes.h>
 #include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
-
-#include "util/rand.h"
 
 #define ROOT_HANDLE	0x10000 /* 1: */
 #define NETEM_PRNG_SEED 14	/* TCA_NETEM_PRNG_SEED, Linux 6.6; older kernels ignore it */

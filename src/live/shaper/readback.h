@@ -36,8 +36,6 @@ int gn_readback_check(const struct gn_readback *r, uint32_t queue, struct gn_err
  * settings @s. Return: 0; -EIO if they differ; or another negative errno. */
 int gn_readback_verify(const struct gn_shapes *s, const struct gn_namespaces *netns, struct gn_err *err);
 
-/* Packet counters of the netem qdiscs in a running emulated network. */
-
 /* Packet counts of one netem qdisc, or of one queue of the userspace shaper, since its creation; or a sum of
  * such counts. */
 struct gn_qdisc_counters {

@@ -3,14 +3,14 @@
  * The shaper of a network, which delays, drops, cuts and captures the packets on its links. There are two
  * implementations: netem and eBPF in the kernel (netem_shaper.h), and a process that runs the simulator's
  * link model (user/user_shaper.h). live/net/network.h describes what each operation means.
+ *
+ * netem is the first choice, and defines what a link key means. The process takes its place without root, on
+ * a kernel without netem, and for keys that netem lacks. That leaves one model to keep faithful to netem.
  */
 #ifndef GN_LIVE_SHAPER_SHAPER_H
 #define GN_LIVE_SHAPER_SHAPER_H
 
-#include "link/pair_rules.h"
-#include "live/netlink/namespace.h"
 #include "live/shaper/readback.h"
-#include "live/shaper/shapes.h"
 #include "live/shaper/tap.h"
 #include "topo/schedule/active_faults.h"
 #include "util/loop.h"

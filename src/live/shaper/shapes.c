@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/shapes.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "live/netlink/request.h"

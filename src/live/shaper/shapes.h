@@ -13,9 +13,7 @@
 #ifndef GN_LIVE_SHAPER_SHAPES_H
 #define GN_LIVE_SHAPER_SHAPES_H
 
-#include "live/netlink/netlink.h"
 #include "live/shaper/qdisc.h"
-#include "topo/topology.h"
 
 /* The two directions of traffic at a switch whose links share one rate limit. Each direction has its own
  * ifb device, which enforces the limit. */
@@ -41,7 +39,6 @@ struct gn_shapes {
 	uint32_t *changes;	     /* number of changes since the network was built */
 };
 
-/* Initialize @s with the shaping parameters of all links of the topology @t. */
 void gn_shapes_init(struct gn_shapes *s, const struct gn_topology *t);
 
 struct gn_shapes gn_shapes_copy(const struct gn_shapes *s);
@@ -50,7 +47,6 @@ void gn_shapes_done(struct gn_shapes *s);
 /* Record new shaping parameters for a link direction, without changing the kernel. */
 void gn_shapes_set(struct gn_shapes *s, uint32_t direction, const struct gn_shape *shape);
 
-/* Return whether any link direction has a netem qdisc. */
 bool gn_shapes_any(const struct gn_shapes *s);
 
 /* Return the number of queues that a network can have. The first are those of the link directions. Two per

@@ -5,7 +5,7 @@
  * A tap numbers each packet that enters one of its links, copies it into a ring buffer, and records the
  * number again on arrival. A packet without an arrival record was lost, and duplicates have the same number.
  * The ring is an eBPF map (tap_programs.h), or ordinary memory of the same layout that the userspace shaper
- * writes.
+ * writes. tcpdump on a sender would see only the packets that the shaper let through.
  */
 #ifndef GN_LIVE_SHAPER_TAP_H
 #define GN_LIVE_SHAPER_TAP_H

@@ -11,7 +11,6 @@
 #ifndef GN_LIVE_UML_GUARD_H
 #define GN_LIVE_UML_GUARD_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "util/err.h"

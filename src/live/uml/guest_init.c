@@ -3,22 +3,19 @@
 
 #include <fcntl.h>
 #include <libkmod.h>
-#include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/reboot.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
-#include <sys/wait.h>
 #include <termios.h>
 
 #include "live/net/firewall.h"
 #include "live/net/rstp.h"
 #include "live/netlink/namespace.h"
+#include "live/shaper/address_keys.h"
 #include "topo/clock_disk.h"
-#include "topo/ethernet.h"
 #include "util/library.h"
 #include "util/reaper.h"
 #include "util/spawn.h"
@@ -108,7 +105,7 @@ int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err)
 		{ gn_ethernet_has(t, GN_INTERFACE_VXLAN), "vxlan" },
 		{ gn_ethernet_has(t, GN_INTERFACE_IPIP), "ipip" },
 		{ gn_ethernet_has(t, GN_INTERFACE_GRE), "ip_gre" },
-		{ gn_firewall_has_nat(t), "iptable_nat xt_addrtype xt_nat xt_MASQUERADE xt_tcpudp" },
+		{ gn_has_nat(t), "iptable_nat xt_addrtype xt_nat xt_MASQUERADE xt_tcpudp" },
 		{ gn_firewall_has_drops(t), "iptable_raw ip6table_raw xt_tcpudp" },
 		{ gn_rstp_any_uses_ovs(t), "macvlan tun" },
 		{ gn_any_real_disk(t), "loop fuse" },

@@ -9,8 +9,6 @@
 #include "live/channel/channel.h"
 #include "topo/topology.h"
 
-/* Loading of the network kernel modules in the User-Mode Linux guest kernel. */
-
 /* Load the additional modules that the topology @t needs into the guest kernel. */
 int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err);
 

@@ -2,7 +2,6 @@
 #include "live/net/daemons/daemon.h"
 
 #include <fcntl.h>
-#include <limits.h>
 #include <pwd.h>
 #include <sched.h>
 #include <signal.h>
@@ -11,7 +10,6 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/types.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 
@@ -21,8 +19,6 @@
 #include "util/reaper.h"
 #include "util/save.h"
 #include "util/spawn.h"
-
-/* The init process of a daemon's sandbox sets up the sandbox, starts the daemon and saves its output. */
 
 /* How a daemon exited. The init process writes this to shared memory; read it after that process has
  * exited. */
@@ -83,7 +79,7 @@ static _Noreturn void exec_daemon(const struct gn_daemon_job *job, int output)
 	_exit(126);
 }
 
-/* ---- the init process ---- */
+/* ---- the init process, which sets up the sandbox, starts the daemon and saves its output ---- */
 
 static int mount_private_dirs(struct gn_err *err)
 {

@@ -11,11 +11,8 @@
 
 #include <limits.h>
 #include <linux/capability.h>
-#include <stdint.h>
 
 #include "util/loop.h"
-
-/* The description of a service daemon to start: its arguments, privileges and files. */
 
 #define GN_CAP(name) (UINT64_C(1) << CAP_##name)
 
@@ -51,11 +48,8 @@ struct gn_daemons {
 	uint32_t started;
 };
 
-/*
- * Find the executable @program in the standard system directories, and store its path in @ret, which may
- * be NULL. $PATH is not used, because it is not set in the guest kernel. Return: 0, or -ENOENT with an
- * error message that names @package as the package to install.
- */
+/* Find @program in the standard system directories, because $PATH is not set in the guest kernel. @ret may be
+ * NULL. Return: 0, or -ENOENT with a message that names the @package to install. */
 int gn_daemon_find(const char *program, const char *package, char ret[PATH_MAX], struct gn_err *err);
 
 /* Start a daemon in a sandbox and add it to the list @all, which owns it. The daemon must stay in the
@@ -63,11 +57,8 @@ int gn_daemon_find(const char *program, const char *package, char ret[PATH_MAX],
 int gn_daemon_start(struct gn_daemons *all, const struct gn_daemon_options *o, struct gn_daemon **ret,
 		    struct gn_err *err);
 
-/*
- * Wait until the daemon has created the file @name, such as a socket or PID file, in its private /run.
- * @waiter can cancel the wait and may be NULL. Return: 0; -ECHILD with the daemon's last output in @err if
- * it exited; -ETIMEDOUT after a minute; -EINTR if the wait was canceled.
- */
+/* Wait until the daemon has created the file @name in its /run. Return: 0; -ECHILD with its last output in
+ * @err if it exited; -ETIMEDOUT after a minute; -EINTR if @waiter, which may be NULL, canceled the wait. */
 int gn_daemon_await(struct gn_daemon *d, const char *name, const struct gn_cancel_check *waiter,
 		    struct gn_err *err);
 

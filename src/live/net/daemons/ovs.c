@@ -23,7 +23,6 @@ struct call {
 	int failed;
 };
 
-/* Return whether to retry a system call that has just failed. */
 static bool should_retry(struct call *c)
 {
 	if (errno != EAGAIN)

@@ -10,22 +10,10 @@
 #ifndef GN_LIVE_NODE_COMMAND_RUNNER_H
 #define GN_LIVE_NODE_COMMAND_RUNNER_H
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
+#include "live/node/command/output.h"
 #include "live/node/enter.h"
-
-/* Bounded capture of a command's output. Only the beginning and the end are stored, but the whole stream
- * can be searched while it is read. */
-
-enum { GN_OUTPUT_KEPT = 16384, GN_OUTPUT_TEXT = GN_OUTPUT_KEPT + 64 };
-
-struct gn_command_output {
-	size_t n, fresh;   /* bytes stored; bytes added by the last read */
-	uint64_t left_out; /* bytes omitted between the stored beginning and the stored end */
-	char bytes[GN_OUTPUT_KEPT];
-};
 
 enum gn_command_outcome {
 	GN_COMMAND_PASSED,
@@ -66,26 +54,8 @@ struct gn_command_runner_options {
 	int parent; /* pidfd of the parent */
 };
 
-/*
- * Main function of the process that runs a node's shell commands. Call it in a new process that has all
- * signals blocked and no open descriptors other than /dev/null and those in @o. Return: the exit status
- * for the process.
- */
+/* Call this in a new process that has all signals blocked and no open descriptors other than /dev/null and
+ * those in @o. Return: the exit status for the process. */
 int gn_command_runner_main(const struct gn_command_runner_options *o);
-
-/*
- * No process can enter a PID namespace beside its own, so the runner asks the program's supervisor to host
- * each command that is not isolated. It connects, and sends the command's index with the output pipe, and
- * later the numbers of signals. The supervisor replies with one of the following values, and finally with the
- * wait() status. If the supervisor is absent or does not start the command, the runner does.
- */
-enum { GN_HOSTED_STARTED = -1, GN_HOSTED_REFUSED = -2 };
-
-/* Open the socket of the supervisor of @node, or connect to it. Return: a descriptor, or -1 with errno set.
- */
-int gn_hosting_socket(uint32_t node, bool listens);
-
-/* Return whether the peer of the socket @fd has the caller's user, and is outside its PID namespace. */
-bool gn_hosting_is_trusted(int fd);
 
 #endif

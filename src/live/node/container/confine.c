@@ -1,195 +1,79 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Confines a container's process in the last step before it executes its program: limits, system calls, IDs
- * and capabilities. This file also emulates the system calls that change IDs or set the set-user-ID and
- * set-group-ID bits.
- */
+/* Confines a container's process before it executes its program: hides gossipnet's executable, and restricts
+ * system calls, limits, IDs and capabilities. */
+#include <link.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
 #include <linux/capability.h>
-#include <linux/openat2.h>
 #include <sched.h>
-#include <string.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/uio.h>
 
-#include "live/node/faults/clock/tracer.h"
 #include "live/node/container/launch.h"
+#include "live/node/faults/clock/tracer.h"
 #include "util/fd_passing.h"
 #include "util/privileges.h"
 
-/*
- * Changes of modes with a set-user-ID or set-group-ID bit, in a container that can reach files of the
- * machine. An executable with such a bit would give its owner's identity to the other users of the machine,
- * but entry scripts rely on the success of the call. So the container's helper changes the mode, and omits
- * the bits where they are dangerous. It works on a descriptor, so the caller cannot swap the file meanwhile.
- */
-
-#define OWN_FDS "/proc/self/fd/" /* the C library uses this path to implement AT_SYMLINK_NOFOLLOW */
-
-/* The arguments of fchmodat2(), which can express all the other calls. */
-struct request {
-	int dir, flags;
-	mode_t mode;
-	char path[PATH_MAX];
-};
-
-static int read_request(const struct seccomp_notif *n, struct request *q)
-{
-	const bool is_at = n->data.nr == SYS_fchmodat || n->data.nr == GN_CALL_FCHMODAT2;
-	const __u64 *args = n->data.args + is_at;
-	int end = 0;
-
-	*q = (struct request){ .dir = is_at || n->data.nr == SYS_fchmod ? (int)n->data.args[0] : AT_FDCWD,
-			       .flags = n->data.nr == GN_CALL_FCHMODAT2 ? (int)args[2] : 0,
-			       .mode = args[1] & ALLPERMS };
-	if (n->data.nr != SYS_fchmod &&
-	    process_vm_readv((pid_t)n->pid, &(struct iovec){ q->path, PATH_MAX - 1 }, 1,
-			     &(struct iovec){ (void *)(uintptr_t)args[0], PATH_MAX - 1 }, 1, 0) < 0)
-		return -errno;
-	if (sscanf(q->path, OWN_FDS "%9d%n", &(int){ 0 }, &end) == 1 && !q->path[end]) {
-		q->dir = atoi(q->path + strlen(OWN_FDS));
-		*q->path = '\0';
-		return 0;
-	}
-	return *q->path || n->data.nr == SYS_fchmod || q->flags & AT_EMPTY_PATH ? 0 : -ENOENT;
-}
-
-/* Open the file of @q with O_PATH, in the root of the process whose directory in /proc is @process. */
-static int open_file(int process, const struct request *q)
-{
-	const struct open_how how = { .flags = O_PATH | ((q->flags & AT_SYMLINK_NOFOLLOW) ? O_NOFOLLOW : 0),
-				      .resolve = RESOLVE_NO_MAGICLINKS };
-	char name[24] = "cwd";
-
-	if (q->dir != AT_FDCWD && *q->path != '/')
-		snprintf(name, sizeof(name), "fd/%d", q->dir);
-	GN_CLEANUP(gn_close_p) int root = openat(process, "root", O_PATH);
-	GN_CLEANUP(gn_close_p) int dir = openat(process, name, O_PATH);
-
-	if (dir < 0 || fchdir(root) < 0 || chroot(".") < 0)
-		return -EBADF;
-	const long fd = *q->path ? syscall(SYS_openat2, dir, q->path, &how, sizeof(how)) : gn_steal_fd(&dir);
-
-	return fd < 0 ? -errno : (int)fd;
-}
-
-static void read_credentials(int process, uid_t *ret_uid, unsigned long long *ret_capabilities)
-{
-	GN_CLEANUP(gn_fclose_p) FILE *f = fdopen(openat(process, "status", O_RDONLY), "r");
-	char line[256];
-
-	while (f && fgets(line, sizeof(line), f))
-		if (sscanf(line, "Uid: %*u %*u %*u %u", ret_uid) != 1 &&
-		    sscanf(line, "CapEff: %llx", ret_capabilities) == 1)
-			return;
-}
-
-/* Return the ID of the mount that contains @path, or 0. */
-static uint64_t mount_id(int dir, const char *path)
-{
-	struct statx st;
-
-	return statx(dir, path, AT_EMPTY_PATH, STATX_MNT_ID, &st) == 0 ? st.stx_mnt_id : 0;
-}
-
-/* Perform the call @n, a variant of chmod(). This changes the caller's root. Return: 0 or -errno. */
-static int chmod_emulate(const struct seccomp_notif *n, int proc, uint64_t root_mount)
-{
-	unsigned long long capabilities = 0;
-	uid_t uid = (uid_t)-1;
-	struct request q;
-	struct stat st;
-	char name[24];
-
-	snprintf(name, sizeof(name), "%u", n->pid);
-	GN_CLEANUP(gn_close_p) int process = openat(proc, name, O_PATH);
-	const int r = read_request(n, &q);
-	GN_CLEANUP(gn_close_p) int file = r < 0 ? r : open_file(process, &q);
-
-	if (file < 0)
-		return file;
-	read_credentials(process, &uid, &capabilities);
-	if (fstat(file, &st) < 0 || (st.st_uid != uid && !(capabilities >> CAP_FOWNER & 1)))
-		return -EPERM;
-	const bool is_in_root = root_mount && mount_id(file, "") == root_mount;
-
-	if (!S_ISDIR(st.st_mode) && !(is_in_root && capabilities >> CAP_FSETID & 1))
-		q.mode &= ~(mode_t)(S_ISUID | S_ISGID);
-	snprintf(name, sizeof(name), "self/fd/%d", file);
-	return S_ISLNK(st.st_mode) ? -EOPNOTSUPP : fchmodat(proc, name, q.mode, 0) < 0 ? -errno : 0;
-}
+/* ---- the executable ---- */
 
 /*
- * Emulated user and group IDs, for a user namespace that has only one of each. Many entry scripts switch to
- * another user and then execute themselves again, until `id -u` is no longer 0. So the calls that set IDs
- * must not only succeed, but also change what the calls that get IDs return.
- *
- * The emulated IDs of a process are stored in its RLIMIT_LOCKS, which children inherit and the kernel
- * ignores.
+ * An image can name /proc/self/exe as its program, and so run gossipnet's executable with its own libraries
+ * (CVE-2019-5736). That matters if the executable belongs to a user of the container, who could then modify
+ * it. So the process first lets the link point to an empty file, which requires that it unmaps the
+ * executable.
  */
 
-static const struct call {
-	int number;
-	enum { GET, GET_THREE, SET } kind;
-	bool is_group;
-	unsigned argument; /* for SET, the index of the new effective ID */
-} calls[] = {
-	{ SYS_getuid, GET, false, 0 },		{ SYS_getgid, GET, true, 0 },
-	{ SYS_geteuid, GET, false, 0 },		{ SYS_getegid, GET, true, 0 },
-	{ SYS_getresuid, GET_THREE, false, 0 }, { SYS_getresgid, GET_THREE, true, 0 },
-	{ SYS_setuid, SET, false, 0 },		{ SYS_setgid, SET, true, 0 },
-	{ SYS_setreuid, SET, false, 1 },	{ SYS_setregid, SET, true, 1 },
-	{ SYS_setresuid, SET, false, 1 },	{ SYS_setresgid, SET, true, 1 },
-};
-
-/* Return the number of the @i-th system call that concerns IDs, or -1 after the last. */
-static int identity_call(size_t i)
+/* Replace the segments of the first object, the executable, by copies. Return: 1 or -errno. */
+static int copy_segments(struct dl_phdr_info *info, size_t size GN_UNUSED, void *context GN_UNUSED)
 {
-	return i < GN_ARRAY_LEN(calls) ? calls[i].number : -1;
-}
+	const uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
 
-/* Make the process @pid, or the caller if @pid is 0, appear to have these IDs. Return: 0 or -errno. */
-static int identity_set(pid_t pid, uid_t uid, gid_t gid)
-{
-	return prlimit(pid, RLIMIT_LOCKS, &(struct rlimit){ (rlim_t)uid << 32 | gid, RLIM_INFINITY }, NULL) <
-			       0
-		       ? -errno
-		       : 0;
-}
+	for (const ElfW(Phdr) *s = info->dlpi_phdr; s < info->dlpi_phdr + info->dlpi_phnum; s++) {
+		const uintptr_t start = (info->dlpi_addr + s->p_vaddr) / page * page;
+		const size_t n =
+			(info->dlpi_addr + s->p_vaddr + s->p_filesz - start + page - 1) / page * page;
 
-static int64_t emulate(const struct seccomp_notif *n, const struct call *call)
-{
-	const uint32_t wanted = (uint32_t)n->data.args[call->argument];
-	struct rlimit stored;
+		if (s->p_type != PT_LOAD || !s->p_filesz)
+			continue;
+		void *copy = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
-	if (prlimit((pid_t)n->pid, RLIMIT_LOCKS, NULL, &stored) < 0)
-		return -errno;
-	uint32_t ids[2] = { (uint32_t)(stored.rlim_cur >> 32), (uint32_t)stored.rlim_cur };
-	uint32_t *id = &ids[call->is_group];
-
-	if (call->kind == GET)
-		return *id;
-	if (call->kind == SET) {
-		*id = wanted == UINT32_MAX ? *id : wanted;
-		return identity_set((pid_t)n->pid, ids[0], ids[1]);
-	}
-	for (int i = 0; i < 3; i++)
-		if (process_vm_writev((pid_t)n->pid, &(struct iovec){ id, sizeof(*id) }, 1,
-				      &(struct iovec){ (void *)(uintptr_t)n->data.args[i], sizeof(*id) }, 1,
-				      0) < 0)
+		if (copy == MAP_FAILED)
 			return -errno;
+		memcpy(copy, (void *)start, n);
+		if ((s->p_flags & PF_X && mprotect(copy, n, PROT_READ | PROT_EXEC) < 0) ||
+		    mremap(copy, n, n, MREMAP_MAYMOVE | MREMAP_FIXED, start) == MAP_FAILED)
+			return -errno;
+	}
+	return 1;
+}
+
+int gn_hide_executable(struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int executable = open("/proc/self/exe", O_RDONLY | O_NOATIME | O_CLOEXEC);
+
+	if (executable < 0 && errno != EACCES)
+		return 0;
+	GN_CLEANUP(gn_close_p) int empty = memfd_create("gossipnet", MFD_CLOEXEC);
+	char link[32];
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", empty);
+	GN_CLEANUP(gn_close_p) int read_only = open(link, O_RDONLY | O_CLOEXEC);
+	/* The addresses only have to be valid, because the process is about to execute a program. */
+	const uintptr_t name = (uintptr_t)program_invocation_name,
+			end = name + strlen(program_invocation_name) + 1;
+	const uintptr_t heap = (uintptr_t)sbrk(0);
+	struct prctl_mm_map map = { name, end, name, name, heap, heap, name,
+				    name, end, end,  end,  NULL, 0,    (uint32_t)read_only };
+
+	close(gn_steal_fd(&empty));
+	if (dl_iterate_phdr(copy_segments, NULL) < 0 ||
+	    prctl(PR_SET_MM, PR_SET_MM_MAP, &map, sizeof(map), 0) < 0)
+		return gn_fail(err, -errno,
+			       "cannot hide the executable of gossipnet from the container: %m; use one that "
+			       "belongs to root, as after `sudo make install`");
 	return 0;
 }
 
-/* Return the result of the call @n or -errno, which is -ENOSYS if the call does not concern IDs. */
-static int64_t identity_emulate(const struct seccomp_notif *n)
-{
-	for (size_t i = 0; i < GN_ARRAY_LEN(calls); i++)
-		if (calls[i].number == n->data.nr)
-			return emulate(n, &calls[i]);
-	return -ENOSYS;
-}
+/* ---- system calls, limits and IDs ---- */
 
 #define X32_CALLS   0x40000000 /* the first number of the x32 ABI */
 #define SET_ID_BITS (S_ISUID | S_ISGID)
@@ -298,8 +182,8 @@ static void build_filter(const struct gn_container_process *p, struct filter *f)
 		add_rules(f, with_bind_mount, GN_ARRAY_LEN(with_bind_mount));
 	if (p->has_one_id)
 		add_rules(f, with_one_id, GN_ARRAY_LEN(with_one_id));
-	for (size_t i = 0; p->has_one_id && identity_call(i) >= 0; i++) {
-		f->code[f->n++] = IF_EQUAL((uint32_t)identity_call(i), 0, 1);
+	for (size_t i = 0; p->has_one_id && gn_identity_call(i) >= 0; i++) {
+		f->code[f->n++] = IF_EQUAL((uint32_t)gn_identity_call(i), 0, 1);
 		f->code[f->n++] = RETURN(SECCOMP_RET_USER_NOTIF);
 	}
 	f->code[f->n++] = RETURN(SECCOMP_RET_ALLOW);
@@ -310,7 +194,7 @@ static int install_filter(const struct gn_container_process *p, int emulator, st
 	struct filter f = { .has_listener = emulator >= 0 };
 	const unsigned long flags =
 		SECCOMP_FILTER_FLAG_SPEC_ALLOW | (f.has_listener ? SECCOMP_FILTER_FLAG_NEW_LISTENER : 0);
-	const uint64_t root_mount = mount_id(AT_FDCWD, "/");
+	const uint64_t root_mount = gn_mount_id(AT_FDCWD, "/");
 
 	if (!p->seccomp && !f.has_listener)
 		return 0;
@@ -330,34 +214,6 @@ static int install_filter(const struct gn_container_process *p, int emulator, st
 				!gn_send_with_fd(emulator, &root_mount, sizeof(root_mount), (int)listener))
 		       ? gn_fail(err, -errno, "cannot install the container's system call filter: %m")
 		       : 0;
-}
-
-static void answer(int listener, int proc, uint64_t root_mount)
-{
-	struct seccomp_notif n = { .id = 0 };
-
-	if (ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &n) < 0)
-		return; /* the caller was interrupted */
-	if (gn_clock_answer(listener, &n))
-		return;
-	int64_t result = identity_emulate(&n);
-
-	if (result == -ENOSYS)
-		result = chmod_emulate(&n, proc, root_mount);
-	ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND,
-	      &(struct seccomp_notif_resp){
-		      .id = n.id, .val = GN_MAX(result, 0), .error = (int)GN_MIN(result, 0) });
-}
-
-_Noreturn void gn_emulator_serve(int socket, int proc)
-{
-	struct pollfd listener = { .events = POLLIN };
-	uint64_t root_mount;
-
-	if (gn_receive_with_fd(socket, &root_mount, sizeof(root_mount), &listener.fd) && listener.fd >= 0)
-		while (TEMP_FAILURE_RETRY(poll(&listener, 1, -1)) > 0 && !(listener.revents & POLLHUP))
-			answer(listener.fd, proc, root_mount);
-	_exit(EXIT_SUCCESS);
 }
 
 /* The run has warned about a limit that it could not raise. */
@@ -388,7 +244,7 @@ int gn_confine(const struct gn_container_process *p, int emulator, struct gn_err
 
 	if (r == 0)
 		r = install_filter(p, emulator, err);
-	if (r == 0 && p->has_one_id && identity_set(0, p->uid, p->gid) < 0)
+	if (r == 0 && p->has_one_id && gn_identity_set(0, p->uid, p->gid) < 0)
 		r = gn_fail(err, -errno, "cannot switch to the container's user %u: %m", p->uid);
 	return r < 0 ? r : gn_confine_process(&c, err);
 }

@@ -3,6 +3,9 @@
  * Running the program of a node, and the commands in that node, in a container. The main process creates the
  * containers before it builds the network. The node's supervisors stay outside a container's root and PID
  * namespace, and start processes in it. stage.h describes how they share it.
+ *
+ * An OCI runtime would be slower, because it would repeat in a further process what the supervisor provides
+ * already: namespaces, output, faults and limits.
  */
 #ifndef GN_LIVE_NODE_CONTAINER_CONTAINER_H
 #define GN_LIVE_NODE_CONTAINER_CONTAINER_H
@@ -72,8 +75,6 @@ const int *gn_containers_network_namespaces(void);
 int gn_container_open_stage(uint32_t node, struct gn_err *err);
 
 /* ---- supervisors ---- */
-
-struct gn_volume;
 
 /* Return whether @volume of the container in @node is a managed volume that another node also has. */
 bool gn_volume_is_shared(const struct gn_topology *t, uint32_t node, const struct gn_volume *volume);

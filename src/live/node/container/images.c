@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* The images that this process has loaded. The processes of a run, and the runs of a study, inherit them. */
-#include <string.h>
-
 #include "live/node/container/stage.h"
 #include "util/log.h"
 #include "util/text.h"

@@ -8,174 +8,19 @@
  */
 #include "live/node/container/launch.h"
 
-#include <link.h>
 #include <linux/magic.h>
 #include <sched.h>
-#include <string.h>
 #include <sys/file.h>
-#include <sys/ioctl.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <termios.h>
 
-#include "live/node/faults/setup.h"
 #include "live/node/faults/clock/tracer.h"
+#include "live/node/faults/setup.h"
 #include "util/printable.h"
 #include "util/priority.h"
 #include "util/reaper.h"
-#include "util/save.h"
 #include "util/spawn.h"
-
-/*
- * An image can name /proc/self/exe as its program, and so run gossipnet's executable with its own libraries
- * (CVE-2019-5736). That matters if the executable belongs to a user of the container, who could then modify
- * it. So the process first lets the link point to an empty file, which requires that it unmaps the
- * executable.
- */
-
-/* Replace the segments of the first object, the executable, by copies. Return: 1 or -errno. */
-static int copy_segments(struct dl_phdr_info *info, size_t size GN_UNUSED, void *context GN_UNUSED)
-{
-	const uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
-
-	for (const ElfW(Phdr) *s = info->dlpi_phdr; s < info->dlpi_phdr + info->dlpi_phnum; s++) {
-		const uintptr_t start = (info->dlpi_addr + s->p_vaddr) / page * page;
-		const size_t n =
-			(info->dlpi_addr + s->p_vaddr + s->p_filesz - start + page - 1) / page * page;
-
-		if (s->p_type != PT_LOAD || !s->p_filesz)
-			continue;
-		void *copy = mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-
-		if (copy == MAP_FAILED)
-			return -errno;
-		memcpy(copy, (void *)start, n);
-		if ((s->p_flags & PF_X && mprotect(copy, n, PROT_READ | PROT_EXEC) < 0) ||
-		    mremap(copy, n, n, MREMAP_MAYMOVE | MREMAP_FIXED, start) == MAP_FAILED)
-			return -errno;
-	}
-	return 1;
-}
-
-/* If the executable belongs to an ID of the container, which is when O_NOATIME is permitted, make it
- * unreachable through /proc/self/exe. */
-static int executable_hide(struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int executable = open("/proc/self/exe", O_RDONLY | O_NOATIME | O_CLOEXEC);
-
-	if (executable < 0 && errno != EACCES)
-		return 0;
-	GN_CLEANUP(gn_close_p) int empty = memfd_create("gossipnet", MFD_CLOEXEC);
-	char link[32];
-
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", empty);
-	GN_CLEANUP(gn_close_p) int read_only = open(link, O_RDONLY | O_CLOEXEC);
-	/* The addresses only have to be valid, because the process is about to execute a program. */
-	const uintptr_t name = (uintptr_t)program_invocation_name,
-			end = name + strlen(program_invocation_name) + 1;
-	const uintptr_t heap = (uintptr_t)sbrk(0);
-	struct prctl_mm_map map = { name, end, name, name, heap, heap, name,
-				    name, end, end,  end,  NULL, 0,    (uint32_t)read_only };
-
-	close(gn_steal_fd(&empty));
-	if (dl_iterate_phdr(copy_segments, NULL) < 0 ||
-	    prctl(PR_SET_MM, PR_SET_MM_MAP, &map, sizeof(map), 0) < 0)
-		return gn_fail(err, -errno,
-			       "cannot hide the executable of gossipnet from the container: %m; use one that "
-			       "belongs to root, as after `sudo make install`");
-	return 0;
-}
-
-/* The pseudoterminal of a process in a container. A container never gets the user's own terminal. */
-
-/* Create a pseudoterminal in the container of the current stage. Return: its master, or -Exxx. */
-static int terminal_open(int *ret_slave, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int root = open("/root", O_PATH | O_CLOEXEC);
-	GN_CLEANUP(gn_close_p)
-	int master = gn_root_open(root, "/dev/pts/ptmx", O_RDWR | O_NOCTTY | O_NONBLOCK);
-	struct winsize size;
-
-	if (master < 0 || ioctl(master, TIOCSPTLCK, &(int){ 0 }) < 0 ||
-	    (*ret_slave = ioctl(master, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC)) < 0)
-		return gn_fail(err, -errno, "cannot create a terminal in the container: %m");
-	if (ioctl(STDIN_FILENO, TIOCGWINSZ, &size) == 0)
-		ioctl(master, TIOCSWINSZ, &size);
-	return gn_steal_fd(&master);
-}
-
-/* Return: as read(). */
-static ssize_t copy_output(int master)
-{
-	char bytes[4096];
-	const ssize_t n = read(master, bytes, sizeof(bytes));
-
-	return n > 0 && gn_write_all(STDOUT_FILENO, bytes, (size_t)n) < 0 ? 0 : n;
-}
-
-/* Return: whether the relay goes on. */
-static bool handle_signal(int signals, int master)
-{
-	enum { READS_MAX = 64 }; /* more than a terminal holds; a background process may never stop writing */
-	struct signalfd_siginfo info;
-	struct winsize size;
-
-	if (read(signals, &info, sizeof(info)) == sizeof(info) && info.ssi_signo == SIGTERM) {
-		for (int i = 0; i < READS_MAX && copy_output(master) > 0; i++)
-			;
-		return false;
-	}
-	if (ioctl(STDIN_FILENO, TIOCGWINSZ, &size) == 0)
-		ioctl(master, TIOCSWINSZ, &size);
-	return true;
-}
-
-static void relay(int master, bool is_interactive)
-{
-	struct pollfd fds[] = { { .fd = master },
-				{ .fd = signalfd(-1, GN_SIGSET(SIGTERM, SIGWINCH), 0), .events = POLLIN },
-				{ .events = POLLIN } };
-	char key;
-	bool has_key = false; /* the terminal has no room for @key yet */
-
-	for (;;) {
-		fds[0].events = has_key ? POLLIN | POLLOUT : POLLIN;
-		fds[2].fd = is_interactive && !has_key ? STDIN_FILENO : -1;
-		if (TEMP_FAILURE_RETRY(poll(fds, GN_ARRAY_LEN(fds), -1)) < 0)
-			return;
-		if (fds[1].revents && !handle_signal(fds[1].fd, master))
-			return;
-		const ssize_t n = fds[0].revents & ~POLLOUT ? copy_output(master) : 1;
-
-		if (n == 0 || (n < 0 && errno != EAGAIN) ||
-		    (fds[2].revents && read(STDIN_FILENO, &key, 1) != 1))
-			return;
-		has_key = (has_key || fds[2].revents) && write(master, &key, 1) != 1;
-	}
-}
-
-/* Copy from @master to the standard output, and the standard input to @master if @is_interactive, until the
- * terminal is closed or SIGTERM arrives. All signals must be blocked. */
-static _Noreturn void terminal_relay(int master, bool is_interactive)
-{
-	struct termios before, raw;
-
-	is_interactive = is_interactive && tcgetattr(STDIN_FILENO, &before) == 0;
-	if (is_interactive) {
-		raw = before;
-		cfmakeraw(&raw);
-		tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
-	}
-	relay(master, is_interactive);
-	if (is_interactive)
-		tcsetattr(STDIN_FILENO, TCSADRAIN, &before);
-	_exit(EXIT_SUCCESS);
-}
-
-enum { NOT_EXECUTABLE = 126, NOT_FOUND = 127 }; /* POSIX, Shell Command Language, 2.8.2 */
 
 struct launcher {
 	const struct gn_launch *l;
@@ -276,7 +121,7 @@ static int execute(char **words, struct gn_err *err)
 	gn_clock_execvp(words[0], words);
 	if (errno != ENOENT) {
 		gn_fail(err, -errno, "%s: %m", words[0]);
-		return NOT_EXECUTABLE;
+		return GN_STATUS_NOT_EXECUTABLE;
 	}
 	const bool is_shell = !strcmp(words[0], "/bin/sh") || !strcmp(words[0], "sh");
 
@@ -284,7 +129,7 @@ static int execute(char **words, struct gn_err *err)
 		is_shell
 			? "; the image has no shell, so name one of its programs, in a topology as a list of words"
 			: "");
-	return NOT_FOUND;
+	return GN_STATUS_NOT_FOUND;
 }
 
 /* The process has the memory of its supervisor until it executes a program. It is not dumpable, so the other
@@ -311,7 +156,7 @@ static _Noreturn void run(const struct launcher *x)
 		r = gn_spawn(&(struct gn_spawn_options){ .name = "the container's program" }, &err);
 	if (r > 0)
 		_exit(gn_exit_status(gn_reap_as_init(r, true)));
-	const int status = r < 0 ? NOT_EXECUTABLE : execute(x->words, &err);
+	const int status = r < 0 ? GN_STATUS_NOT_EXECUTABLE : execute(x->words, &err);
 
 	gn_make_printable(err.text);
 	dprintf(STDERR_FILENO, "%s\n", err.text);
@@ -347,12 +192,12 @@ static int start_helpers(struct launcher *x, struct gn_err *err)
 	struct gn_spawn_options o = { .name = "a helper of the container", .clone_flags = CLONE_PARENT };
 
 	if (x->l->terminal) {
-		GN_CLEANUP(gn_close_p) int master = terminal_open(&x->terminal, err);
+		GN_CLEANUP(gn_close_p) int master = gn_terminal_open(&x->terminal, err);
 
 		o.keep = GN_FDS(0, 1, 2, master);
 		x->relay = master < 0 ? master : gn_spawn(&o, err);
 		if (x->relay == 0)
-			terminal_relay(master, x->l->terminal == GN_TERMINAL_INTERACTIVE);
+			gn_terminal_relay(master, x->l->terminal == GN_TERMINAL_INTERACTIVE);
 		if (x->relay < 0)
 			return x->relay;
 	}
@@ -432,7 +277,7 @@ static pid_t launch(const void *context, struct gn_err *err)
 	if (r == 0)
 		r = start_helpers(x, err);
 	if (r == 0)
-		r = executable_hide(err);
+		r = gn_hide_executable(err);
 	if (r == 0)
 		r = start_process(x, err);
 	flock(lock, LOCK_UN); /* the children have inherited the descriptor */
@@ -464,8 +309,7 @@ pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err)
 	return pid;
 }
 
-/* The command of `gossipnet exec` in a container, which runs as the container's user and in its environment.
- */
+/* ---- gossipnet exec, as the container's user and in its environment ---- */
 
 static int enter_node(const void *context, struct gn_err *err)
 {

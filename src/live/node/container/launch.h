@@ -37,8 +37,29 @@ pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err)
  * caller sends the filter's listener to that socket, for gn_emulator_serve(). */
 int gn_confine(const struct gn_container_process *p, int emulator, struct gn_err *err);
 
+/* If the executable belongs to an ID of the container, which is when O_NOATIME is permitted, make it
+ * unreachable through /proc/self/exe. */
+int gn_hide_executable(struct gn_err *err);
+
+/* ---- emulator.c ---- */
+
+/* Return the number of the @i-th system call that concerns IDs, or -1 after the last. */
+int gn_identity_call(size_t i);
+
+/* Make the process @pid, or the caller if @pid is 0, appear to have these IDs. Return: 0 or -errno. */
+int gn_identity_set(pid_t pid, uid_t uid, gid_t gid);
+
 /* Receive a listener on @socket, and answer its calls until the filter's last process has exited. @proc is
  * the /proc of the caller's PID namespace. */
 _Noreturn void gn_emulator_serve(int socket, int proc);
+
+/* ---- terminal.c ---- */
+
+/* Create a pseudoterminal in the container of the current stage. Return: its master, or -Exxx. */
+int gn_terminal_open(int *ret_slave, struct gn_err *err);
+
+/* Copy from @master to the standard output, and the standard input to @master if @is_interactive, until the
+ * terminal is closed or SIGTERM arrives. All signals must be blocked. */
+_Noreturn void gn_terminal_relay(int master, bool is_interactive);
 
 #endif

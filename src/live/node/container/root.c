@@ -6,12 +6,10 @@
 #include <inttypes.h>
 #include <linux/magic.h>
 #include <sched.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
 #include "live/net/sysctls.h"
-#include "live/node/faults/intercept/settings.h"
 #include "live/node/container/stage.h"
 #include "topo/clock_disk.h"
 #include "util/text.h"
@@ -118,7 +116,6 @@ int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err)
 
 /* ---- volumes ---- */
 
-/* Open the source of the mount number @i with O_PATH. */
 static int open_source(const struct gn_stage *s, uint32_t i)
 {
 	const struct gn_container_mount *m = &s->mounts[i];
@@ -173,7 +170,6 @@ static int new_tmpfs_volume(const struct gn_volume *v)
 	return gn_steal_fd(&tree);
 }
 
-/* Return a detached mount for the mount number @i. */
 static int clone_source(const struct gn_stage *s, uint32_t i)
 {
 	const struct gn_volume *v = &s->mounts[i].v;

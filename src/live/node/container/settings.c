@@ -2,11 +2,8 @@
 /* Combines the settings of a container with the defaults of its image, by the rules of Docker. */
 #include <grp.h>
 #include <pwd.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "live/node/container/stage.h"
-#include "topo/variables.h"
 #include "util/printable.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

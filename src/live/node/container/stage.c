@@ -4,7 +4,6 @@
 
 #include <linux/nsfs.h>
 #include <sched.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -191,6 +190,13 @@ int gn_pivot_root(void)
 	if (mount(".", "/", NULL, MS_MOVE, NULL) < 0 && errno != ELOOP) /* ELOOP: it is covered already */
 		return -errno;
 	return chroot(".") < 0 || chdir("/") < 0 ? -errno : 0;
+}
+
+uint64_t gn_mount_id(int dir, const char *path)
+{
+	struct statx st;
+
+	return statx(dir, path, AT_EMPTY_PATH, STATX_MNT_ID, &st) == 0 ? st.stx_mnt_id : 0;
 }
 
 /* ---- paths in an untrusted tree ---- */

@@ -23,7 +23,6 @@
 
 #include "live/node/container/container.h"
 #include "live/node/mounts.h"
-#include "util/arena.h"
 #include "util/mount.h"
 
 /* The paths of the stage's /run and of GN_API_SOCKET in the container. */
@@ -120,12 +119,14 @@ int gn_root_make(int root, const char *path, bool is_dir);
 /* Attach the detached mount @tree at @path in @root, and close @tree. If @tree is negative, return it. */
 int gn_root_attach(int tree, int root, const char *path);
 
+/* Return the ID of the mount that contains @path, or 0. */
+uint64_t gn_mount_id(int dir, const char *path);
+
 /* ---- root.c; the caller is in the stage ---- */
 
 /* Mount /overlay with the upper directory in /state. */
 int gn_root_mount_overlay(struct gn_stage *s, struct gn_err *err);
 
-/* Fill the empty volumes with the image's files. */
 int gn_root_fill_volumes(struct gn_stage *s, struct gn_err *err);
 
 /* Mount /root anew, with empty tmpfs mounts and a new IPC namespace. */
@@ -167,5 +168,14 @@ char **gn_settings_read_list(const char *path);
 
 /* Raise the caller's hard resource limits to those of @c. Return: a limit that stays lower, or NULL. */
 const struct gn_ulimit *gn_settings_raise_limits(const struct gn_container *c);
+
+/* ---- sources.c ---- */
+
+/* With the privileges of the run: create the node's directories, and open the source of each mount. @userns
+ * is the containers' user namespace. Return: a detached mount for /state, or -Exxx. */
+int gn_sources_open(struct gn_stage *s, const char *result, int userns, struct gn_err *err);
+
+/* Put the sources into the current stage. This needs /overlay. */
+int gn_sources_attach(struct gn_stage *s, const char *result, struct gn_err *err);
 
 #endif

@@ -5,13 +5,12 @@
  * supervises only one container, so the state is per process.
  */
 #include <sched.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
-#include "live/node/faults/setup.h"
 #include "live/node/container/launch.h"
+#include "live/node/faults/setup.h"
 #include "util/spawn.h"
 #include "util/walk.h"
 

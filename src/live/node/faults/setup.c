@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/faults/setup.h"
 
-#include <inttypes.h>
 #include <pthread.h>
 #include <sched.h>
-#include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
 
-#include "live/node/faults/disk/disk.h"
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/clock/tracer.h"
+#include "live/node/faults/disk/disk.h"
 #include "topo/clock_disk.h"
 #include "util/fd_passing.h"
 #include "util/mount.h"

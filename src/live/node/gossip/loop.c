@@ -13,22 +13,15 @@
  */
 #include "live/node/gossip/loop.h"
 
-#include <arpa/inet.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
 
-#include "live/node/ipc_socket.h"
 #include "plugin/check_output.h"
 #include "proto/membership/transport.h"
 #include "proto/proto.h"
 #include "topo/machines/protocol_clock.h"
-#include "util/rand.h"
-
-/* The state of a gossip process's event loop. */
 
 /* Maximum datagrams per receive call. Timers are checked between batches, so a flood cannot starve them. */
 #define RECEIVE_BATCH 32
@@ -128,14 +121,14 @@ static inline bool is_leaving(const struct gn_loop *l)
 	return atomic_load_explicit(&l->config.own->slice->orders.leave, memory_order_relaxed);
 }
 
-/* Runs one protocol step, and validates and executes its outputs. */
+/* ---- protocol steps and their outputs ---- */
 
 /*
  * Sleep until the run starts. A node takes its first protocol step early and usually sleeps through the
  * start, because thousands of simultaneous wakeups would delay the first timers. Call this before any
  * externally visible action.
  */
-static void loop_await_start(struct gn_loop *l)
+static void await_start(struct gn_loop *l)
 {
 	const struct timespec when = gn_timespec(l->start);
 
@@ -168,7 +161,7 @@ static void send_datagrams(struct gn_loop *l)
 }
 
 /* Send the messages that the protocol has produced since the last call. */
-static void loop_flush(struct gn_loop *l)
+static void flush(struct gn_loop *l)
 {
 	send_datagrams(l);
 	if (l->config.tcp)
@@ -186,7 +179,7 @@ static bool is_violation(struct gn_loop *l, const char *violation)
 }
 
 /* Send the pending program data together with @gossip. Return: false if both do not fit in one datagram. */
-static bool loop_send_piggyback(struct gn_loop *l, const uint8_t *gossip, size_t size)
+static bool send_piggyback(struct gn_loop *l, const uint8_t *gossip, size_t size)
 {
 	struct piggyback *r = &l->piggyback;
 	const int sent = gn_ipc_send(l->config.ipc, l->topology, r->to, gossip, size, r->data, r->size);
@@ -208,7 +201,7 @@ static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 	struct gn_loop *l = host;
 	unsigned i = l->n_queued;
 
-	loop_await_start(l);
+	await_start(l);
 	l->n_outputs++;
 	if (is_violation(l, gn_output_check_send(&l->cluster, l->input, to, data, size, l->n_sent++)))
 		return;
@@ -216,7 +209,7 @@ static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 		gn_tcp_send(l->config.tcp, &l->tcp, to, data, size, l->now);
 		return;
 	}
-	if (l->piggyback.pending && to == l->piggyback.to && loop_send_piggyback(l, data, size))
+	if (l->piggyback.pending && to == l->piggyback.to && send_piggyback(l, data, size))
 		return;
 	l->out.address[i].sin_addr.s_addr = htonl(gn_address_of(l->topology, to));
 	l->out.part[i].iov_len = size;
@@ -233,7 +226,7 @@ static void on_stream(void *host, const struct gn_stream_message *m)
 	struct gn_loop *l = host;
 	const bool known = m->event < l->cluster.max_events && l->known[m->event];
 
-	loop_await_start(l);
+	await_start(l);
 	l->n_outputs++;
 	if (is_violation(l,
 			 gn_output_check_message(l->protocol, &l->cluster, l->input, m, known, l->n_sent++)))
@@ -265,7 +258,7 @@ static void on_deliver(void *host, const struct gn_delivery *d)
 {
 	struct gn_loop *l = host;
 
-	loop_await_start(l);
+	await_start(l);
 	l->n_outputs++;
 	/* This process cannot tell whether the event has been published yet. */
 	if (is_violation(l, gn_output_check_deliver(&l->cluster, l->input, d)) ||
@@ -318,7 +311,7 @@ static void on_call(void *host, uint32_t round, uint32_t peer)
 				     .t = l->now,
 				     .call = { .round = round, .peer = peer } };
 
-	loop_await_start(l);
+	await_start(l);
 	gn_counter_add(&l->counters->calls, 1);
 	/* Call records have low priority, so that they cannot crowd out arrivals. */
 	if (l->topology->log == GN_RECORDS_CALLS)
@@ -346,7 +339,7 @@ static void on_believe(void *host, const struct gn_belief *b)
 {
 	struct gn_loop *l = host;
 
-	loop_await_start(l);
+	await_start(l);
 	l->n_outputs++;
 	if (is_violation(l, gn_output_check_believe(&l->cluster, l->input, l->has_membership, b)) ||
 	    is_violation(l, gn_output_check_change(b, belief_about(l, b->subject))))
@@ -362,7 +355,7 @@ static void on_believe(void *host, const struct gn_belief *b)
 }
 
 /* Pass @in to the protocol at the time @l->now, and execute its outputs. Return: the result of step(). */
-static int loop_feed(struct gn_loop *l, struct gn_input *in)
+static int feed(struct gn_loop *l, struct gn_input *in)
 {
 	const gn_dur shift = gn_protocol_clock_shift(l->topology, l->start);
 	const gn_time before = l->deadline == GN_NEVER ? GN_NEVER : l->deadline + shift;
@@ -378,14 +371,14 @@ static int loop_feed(struct gn_loop *l, struct gn_input *in)
 	int r = l->protocol->step(&l->cluster, l->state, l->body, in, &l->output, &deadline);
 
 	l->deadline = deadline > INT64_MAX ? GN_NEVER : deadline - shift;
-	loop_flush(l);
+	flush(l);
 	notify_changes(l);
 	if (!is_violation(l, gn_output_check_return(in, r, l->n_outputs)))
 		is_violation(l, gn_output_check_deadline(in, before, deadline));
 	return r;
 }
 
-static void loop_init_output(struct gn_loop *l)
+static void init_output(struct gn_loop *l)
 {
 	l->output = (struct gn_output){ .host = l,
 					.send = on_send,
@@ -398,7 +391,7 @@ static void loop_init_output(struct gn_loop *l)
 					.room = l->out.data[0] };
 }
 
-/* Turns what arrives from other members and from the node's program into inputs of the protocol. */
+/* ---- datagrams from other members ---- */
 
 /* The measured offset between CLOCK_REALTIME and CLOCK_MONOTONIC varies by less than this, unless the
  * system clock was set or the process was preempted between the two readings. */
@@ -469,7 +462,6 @@ static bool is_forged(const struct gn_loop *l, const struct gn_input *in)
 	return false;
 }
 
-/* Pass a gossip datagram from the address @ip to the protocol. */
 static void handle_gossip(struct gn_loop *l, uint32_t ip, const uint8_t *data, size_t size)
 {
 	struct gn_input in = { .type = GN_DATAGRAM,
@@ -479,11 +471,22 @@ static void handle_gossip(struct gn_loop *l, uint32_t ip, const uint8_t *data, s
 			       .from = gn_addresses_find(l->config.addresses, ip) };
 
 	/* Protocols may rely on never receiving a datagram from their own member. */
-	if (in.from == GN_NONE || in.from == l->config.member || is_forged(l, &in) || loop_feed(l, &in))
+	if (in.from == GN_NONE || in.from == l->config.member || is_forged(l, &in) || feed(l, &in))
 		gn_counter_add(&l->counters->malformed, 1);
 }
 
-static void loop_count_wait(struct gn_loop *l, gn_time since);
+/* Record how long an input that has been pending since @since waited. The longest wait reveals a stopped
+ * or starved process. Scheduled pauses and the time after the end of the run do not count. */
+static void count_wait(struct gn_loop *l, gn_time since)
+{
+	const gn_time ended = atomic_load_explicit(&l->config.own->control->ended, memory_order_relaxed);
+	const gn_time until = ended ? GN_MIN(ended, l->now) : l->now;
+	_Atomic uint64_t *longest = &l->counters->stalled;
+
+	if (since > resumed_at(l) && until > since &&
+	    until - since > atomic_load_explicit(longest, memory_order_relaxed))
+		atomic_store_explicit(longest, until - since, memory_order_relaxed);
+}
 
 static void receive_one(struct gn_loop *l, unsigned i)
 {
@@ -495,7 +498,7 @@ static void receive_one(struct gn_loop *l, unsigned i)
 	if (i) /* the caller has just read the clock for the first datagram */
 		read_clock(l);
 	l->arrived = arrival_of(l, &m->msg_hdr);
-	loop_count_wait(l, l->arrived);
+	count_wait(l, l->arrived);
 	if (is_quiet(l) || should_drop(l))
 		return;
 	if (from->sin_port != htons(l->topology->gossip.port) || m->msg_hdr.msg_flags & MSG_TRUNC)
@@ -505,7 +508,7 @@ static void receive_one(struct gn_loop *l, unsigned i)
 }
 
 /* Handle one batch of datagrams from the gossip socket. Return: 0 or -Exxx. */
-static int loop_receive(struct gn_loop *l, struct gn_err *err)
+static int receive(struct gn_loop *l, struct gn_err *err)
 {
 	for (unsigned i = 0; i < RECEIVE_BATCH; i++) {
 		struct msghdr *m = &l->in.message[i].msg_hdr;
@@ -599,7 +602,7 @@ static void on_stream_received(void *context, uint32_t from, const struct gn_str
 	if (should_drop(l))
 		return;
 	l->frame = f;
-	if (is_forged(l, &in) || loop_feed(l, &in))
+	if (is_forged(l, &in) || feed(l, &in))
 		gn_counter_add(&l->counters->malformed, 1);
 	l->frame = NULL;
 }
@@ -610,16 +613,16 @@ static void on_stream_disconnected(void *context, uint32_t to)
 
 	read_clock(l);
 	if (!is_quiet(l))
-		loop_feed(l, &(struct gn_input){ .type = GN_DISCONNECTED, .from = to });
+		feed(l, &(struct gn_input){ .type = GN_DISCONNECTED, .from = to });
 }
 
 static void on_stream_waited(void *context, gn_time since)
 {
 	read_clock(context);
-	loop_count_wait(context, since);
+	count_wait(context, since);
 }
 
-static void loop_init_callbacks(struct gn_loop *l)
+static void init_callbacks(struct gn_loop *l)
 {
 	l->stream_callbacks = (struct gn_stream_callbacks){ .context = l,
 							    .received = on_stream_received,
@@ -643,8 +646,8 @@ static void publish_now(struct gn_loop *l, const struct gn_ipc *d)
 	    d->size > l->cluster.max_payload)
 		return;
 	l->arrived = l->now;
-	loop_feed(l, &(struct gn_input){
-			     .type = GN_PUBLISH, .event = event, .data = d->payload, .size = d->size });
+	feed(l,
+	     &(struct gn_input){ .type = GN_PUBLISH, .event = event, .data = d->payload, .size = d->size });
 }
 
 static void send_data(struct gn_loop *l, const struct gn_ipc *d)
@@ -661,9 +664,9 @@ static void send_data(struct gn_loop *l, const struct gn_ipc *d)
 				       .from = to };
 	l->n_sent = 0;
 	gn_piggyback(l->protocol, &l->cluster, l->state, l->body, l->input, &l->output);
-	loop_flush(l);
+	flush(l);
 	if (l->piggyback.pending)
-		loop_send_piggyback(l, NULL, 0);
+		send_piggyback(l, NULL, 0);
 }
 
 /* Forward data from another member's program to this node's program. */
@@ -682,8 +685,7 @@ static void handle_data(struct gn_loop *l, struct gn_ipc *d)
 		      d->payload, d->size);
 }
 
-/* Handle one batch of datagrams from the IPC socket. */
-static void loop_receive_ipc(struct gn_loop *l)
+static void receive_ipc(struct gn_loop *l)
 {
 	struct gn_ipc *d = l->config.ipc;
 	int r;
@@ -699,11 +701,12 @@ static void loop_receive_ipc(struct gn_loop *l)
 	}
 }
 
+/* ---- events and timers ---- */
+
 /* Interval for reading the kernel's count of dropped datagrams. */
 #define DROPS_INTERVAL GN_SEC
 
-/* Return the first event from index @first on that originates at this node. */
-static uint32_t loop_next_local_event(const struct gn_loop *l, uint32_t first)
+static uint32_t next_local_event(const struct gn_loop *l, uint32_t first)
 {
 	uint32_t self = l->topology->gossip.members[l->config.member], e = first;
 
@@ -733,22 +736,9 @@ static void publish(struct gn_loop *l)
 	/* The payload is arbitrary, but must be the same in every run. */
 	for (size_t i = 0; i < sizeof(payload); i++)
 		payload[i] = (uint8_t)(l->next_event + i);
-	l->next_event = loop_next_local_event(l, l->next_event + 1);
+	l->next_event = next_local_event(l, l->next_event + 1);
 	l->arrived = l->now;
-	loop_feed(l, &in);
-}
-
-/* Record how long an input that has been pending since @since waited. The longest wait reveals a stopped
- * or starved process. Scheduled pauses and the time after the end of the run do not count. */
-static void loop_count_wait(struct gn_loop *l, gn_time since)
-{
-	const gn_time ended = atomic_load_explicit(&l->config.own->control->ended, memory_order_relaxed);
-	const gn_time until = ended ? GN_MIN(ended, l->now) : l->now;
-	_Atomic uint64_t *longest = &l->counters->stalled;
-
-	if (since > resumed_at(l) && until > since &&
-	    until - since > atomic_load_explicit(longest, memory_order_relaxed))
-		atomic_store_explicit(longest, until - since, memory_order_relaxed);
+	feed(l, &in);
 }
 
 static void count_lateness(struct gn_counters *c, gn_dur late)
@@ -767,14 +757,14 @@ static void run_due(struct gn_loop *l)
 {
 	read_clock(l);
 	if (l->deadline <= l->now) {
-		loop_count_wait(l, l->deadline);
+		count_wait(l, l->deadline);
 		if (l->deadline > resumed_at(l))
 			count_lateness(l->counters, l->now - l->deadline);
-		loop_feed(l, &(struct gn_input){ .type = GN_TIMER });
+		feed(l, &(struct gn_input){ .type = GN_TIMER });
 		read_clock(l);
 	}
 	while (next_publish(l) <= l->now) {
-		loop_count_wait(l, next_publish(l));
+		count_wait(l, next_publish(l));
 		publish(l);
 		read_clock(l);
 	}
@@ -810,7 +800,7 @@ static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 	if (ppoll(fds, streams ? STREAMS + 1 : TCP + n_tcp, wake == GN_NEVER ? NULL : &left, NULL) < 0)
 		return errno == EINTR ? 0 : gn_fail(err, -errno, "cannot wait for gossip datagrams: %m");
 	if (l->early) { /* handle the timers that are due at the start first */
-		loop_await_start(l);
+		await_start(l);
 		return 0;
 	}
 	if (fds[STOP].revents)
@@ -822,8 +812,8 @@ static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
 	if (streams && fds[STREAMS].revents)
 		gn_streams_dispatch(streams, &l->stream_callbacks, l->start);
 	if (fds[IPC].revents)
-		loop_receive_ipc(l);
-	return fds[SOCKET].revents ? loop_receive(l, err) : 0;
+		receive_ipc(l);
+	return fds[SOCKET].revents ? receive(l, err) : 0;
 }
 
 /* Without a handler, ppoll() restarts after SIGSTOP and SIGCONT with its remaining timeout and wakes up
@@ -847,9 +837,9 @@ static void begin(struct gn_loop *l, gn_time start)
 	if (l->config.generation) /* even if the process was paused before it first ran */
 		l->now = born;
 	while (next_publish(l) < born)
-		l->next_event = loop_next_local_event(l, l->next_event + 1);
+		l->next_event = next_local_event(l, l->next_event + 1);
 	l->drops_polled = l->now;
-	loop_feed(l, &(struct gn_input){ .type = GN_START });
+	feed(l, &(struct gn_input){ .type = GN_START });
 	if (!l->config.generation && l->deadline != GN_NEVER)
 		atomic_store_explicit(&l->counters->phase, l->deadline - start, memory_order_relaxed);
 }
@@ -862,11 +852,11 @@ static void leave_cluster(struct gn_loop *l)
 		return;
 	read_clock(l);
 	if (l->has_membership) {
-		loop_feed(l, &(struct gn_input){ .type = GN_LEAVE });
+		feed(l, &(struct gn_input){ .type = GN_LEAVE });
 		return;
 	}
 	l->deadline = GN_MIN(l->deadline, l->now);
-	loop_feed(l, &(struct gn_input){ .type = GN_TIMER });
+	feed(l, &(struct gn_input){ .type = GN_TIMER });
 }
 
 static void close_streams(struct gn_loop *l, bool gracefully)
@@ -897,7 +887,7 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 	close_streams(l, !is_quiet(l));
 	if (is_quiet(l)) { /* count the stall of a process that was blocked until the end */
 		read_clock(l);
-		loop_count_wait(l, GN_MIN(l->deadline, next_publish(l)));
+		count_wait(l, GN_MIN(l->deadline, next_publish(l)));
 	}
 	poll_drops(l);
 	if (l->violation)
@@ -909,28 +899,28 @@ int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 }
 
 /* Exercise each code path of a run once: the start, a round, and a received datagram. */
-static void loop_exercise(struct gn_loop *l)
+static void exercise(struct gn_loop *l)
 {
 	const uint32_t other = l->config.member ? 0 : 1;
 
 	read_clock(l);
-	loop_feed(l, &(struct gn_input){ .type = GN_START });
+	feed(l, &(struct gn_input){ .type = GN_START });
 	l->deadline = l->now;
 	run_due(l);
 	memcpy(l->in.data[0], l->out.data[0], GN_DATAGRAM_MAX);
 	if (other < l->cluster.members)
-		loop_feed(l, &(struct gn_input){ .type = GN_DATAGRAM,
-						 .from = other,
-						 .event = l->cluster.streams ? GN_NO_EVENT : 0,
-						 .data = l->in.data[0],
-						 .size = l->out.part[0].iov_len });
+		feed(l, &(struct gn_input){ .type = GN_DATAGRAM,
+					    .from = other,
+					    .event = l->cluster.streams ? GN_NO_EVENT : 0,
+					    .data = l->in.data[0],
+					    .size = l->out.part[0].iov_len });
 	l->deadline = l->now;
 	memset(l->control, 0, sizeof(l->control)); /* the kernel writes timestamps here */
 	wait_and_receive(l, NULL);
-	loop_receive(l, NULL);
+	receive(l, NULL);
 }
 
-/* Creates the event loop of a gossip process and its protocol instance. */
+/* ---- setup ---- */
 
 static int make_protocol(struct gn_loop *l, struct gn_err *err)
 {
@@ -997,7 +987,6 @@ static void clear(uint8_t *data, size_t size, size_t page)
 	}
 }
 
-/* Reset the protocol instance to its initial state. */
 static void reset_protocol(struct gn_loop *l)
 {
 	l->random.state = gn_rand_seed(l->topology->seed, GN_RAND_PROTOCOL,
@@ -1006,7 +995,7 @@ static void reset_protocol(struct gn_loop *l)
 	memset(l->known, 0, l->cluster.max_events);
 	if (l->has_membership)
 		memset(l->beliefs, 0, l->cluster.members);
-	l->next_event = loop_next_local_event(l, 0);
+	l->next_event = next_local_event(l, 0);
 	l->deadline = GN_NEVER;
 	l->violation = NULL;
 }
@@ -1035,7 +1024,7 @@ static void warm_up(struct gn_loop *l)
 	l->config.tcp = NULL;
 	l->config.streams = NULL;
 	l->counters = &scratch.slice.counters;
-	loop_exercise(l);
+	exercise(l);
 	l->config = real;
 	l->counters = &real.own->slice->counters;
 	reset_protocol(l);
@@ -1048,8 +1037,8 @@ int gn_loop_new(const struct gn_topology *t, struct gn_loop **ret, struct gn_err
 	l->topology = t;
 	prepare(&l->in, t->gossip.port);
 	prepare(&l->out, t->gossip.port);
-	loop_init_output(l);
-	loop_init_callbacks(l);
+	init_output(l);
+	init_callbacks(l);
 	const int r = make_protocol(l, err);
 
 	if (r)

@@ -3,12 +3,9 @@
 #ifndef GN_LIVE_NODE_GOSSIP_LOOP_H
 #define GN_LIVE_NODE_GOSSIP_LOOP_H
 
-#include "live/node/addresses.h"
 #include "live/node/gossip/streams.h"
 #include "live/node/gossip/tcp.h"
 #include "live/node/ipc_socket.h"
-#include "live/node/shared.h"
-#include "topo/topology.h"
 
 struct gn_loop;
 

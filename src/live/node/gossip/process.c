@@ -3,25 +3,20 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <netinet/in.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include <linux/futex.h>
 
 #include "live/node/gossip/loop.h"
-#include "live/node/ipc_socket.h"
 #include "proto/membership/transport.h"
 #include "util/privileges.h"
 #include "util/spawn.h"
 
-/* Resources of one gossip process. */
 struct node {
 	const struct gn_node_job *job;
 	struct gn_gossip_common *common;
@@ -83,10 +78,7 @@ static int prepare(struct gn_gossip_common *c, struct gn_err *err)
 	return gn_loop_new(c->topology, &c->loop, err);
 }
 
-/* Do the setup that all gossip processes can inherit across fork(), because each page that a new
- * process touches costs a page fault. After a failure, each process tries again and reports the error.
- * @common is a struct gn_gossip_common. */
-static void prepare_common(void *common)
+void gn_gossip_prepare(void *common)
 {
 	prepare(common, NULL);
 }
@@ -232,7 +224,7 @@ static gn_time wait_for_go(const struct node *n)
 {
 	const struct gn_control *control = n->own.control;
 	struct gn_slice *slice = n->own.slice;
-	uint32_t go, life;
+	uint32_t go, generation;
 
 	signal(SIGTERM, exit_on_signal);
 	sigprocmask(SIG_UNBLOCK, GN_SIGSET(SIGTERM), NULL);
@@ -241,9 +233,10 @@ static gn_time wait_for_go(const struct node *n)
 			atomic_store_explicit(&slice->counters.awake, 1, memory_order_relaxed);
 		sleep_while(&control->go, go);
 	}
-	while (n->job->standby && (life = atomic_load_explicit(&slice->orders.generation,
-							       memory_order_acquire)) != n->job->generation)
-		sleep_while(&slice->orders.generation, life);
+	while (n->job->standby &&
+	       (generation = atomic_load_explicit(&slice->orders.generation, memory_order_acquire)) !=
+		       n->job->generation)
+		sleep_while(&slice->orders.generation, generation);
 	sigprocmask(SIG_BLOCK, GN_SIGSET(SIGTERM), NULL);
 	signal(SIGTERM, SIG_DFL);
 	return atomic_load_explicit(&control->start, memory_order_relaxed);
@@ -293,134 +286,3 @@ int gn_gossip_main(void *common, const struct gn_node_job *job)
 		store_failure(&n.own.slice->counters, &err);
 	return r ? EXIT_FAILURE : EXIT_SUCCESS;
 }
-
-/* The main process's side of the gossip processes. It controls them through signals and shared memory. */
-
-/* limit for the slowest node, so that a stopped one cannot block the run */
-#define WAKE_TIMEOUT (5 * GN_SEC)
-
-static int open_common(const struct gn_process_setting *s, void **ret, struct gn_err *err GN_UNUSED)
-{
-	struct gn_gossip_common *c = gn_alloc(1, sizeof(*c));
-
-	c->topology = s->topology;
-	c->shared = *s->shared;
-	c->realtime_ahead = gn_realtime_offset();
-	*ret = c;
-	return 0;
-}
-
-/* Return the number of gossip processes. They use the first slices of the shared memory. */
-static uint32_t count(const struct gn_gossip_common *c)
-{
-	return c->topology->gossip.by_programs ? 0 : c->topology->gossip.n_members;
-}
-
-static struct gn_slice *slice_of(const struct gn_gossip_common *c, uint32_t node)
-{
-	return gn_shared_slice(&c->shared, c->topology->nodes[node].member);
-}
-
-static void wake_on(_Atomic uint32_t *futex, uint32_t value)
-{
-	atomic_store_explicit(futex, value, memory_order_release);
-	syscall(SYS_futex, futex, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
-}
-
-static bool are_awake(const struct gn_gossip_common *c)
-{
-	for (uint32_t m = 0; m < count(c); m++)
-		if (gn_is_local(c->topology, c->topology->gossip.members[m]) &&
-		    !atomic_load_explicit(&gn_shared_slice(&c->shared, m)->counters.awake,
-					  memory_order_relaxed))
-			return false;
-	return true;
-}
-
-static void wake(void *common, const struct gn_cancel_check *cancel)
-{
-	const struct gn_gossip_common *c = common;
-	const gn_time until = gn_now() + WAKE_TIMEOUT;
-
-	wake_on(&gn_shared_control(&c->shared)->go, GN_WAKE);
-	while (!are_awake(c) && gn_now() < until && gn_keep_waiting(cancel))
-		;
-}
-
-static void go(void *common, gn_time start)
-{
-	const struct gn_gossip_common *c = common;
-	struct gn_control *control = gn_shared_control(&c->shared);
-
-	atomic_store_explicit(&control->start, start, memory_order_relaxed);
-	atomic_store_explicit(&control->realtime_ahead, c->realtime_ahead, memory_order_relaxed);
-	wake_on(&control->go, GN_GO);
-}
-
-static void begin(void *common, uint32_t node, uint32_t life, gn_time born)
-{
-	struct gn_slice *slice = slice_of(common, node);
-	struct gn_orders *o = &slice->orders;
-
-	/* The parent resets these fields, because the new process may be paused before it first runs. */
-	atomic_store_explicit(&slice->counters.informed, 0, memory_order_relaxed);
-	atomic_store_explicit(&o->leave, 0, memory_order_relaxed);
-	atomic_store_explicit(&o->drop_next, 0, memory_order_relaxed);
-	atomic_store_explicit(&o->restarted_at, born, memory_order_relaxed);
-	wake_on(&o->generation, life);
-}
-
-static void send_signal(void *common, uint32_t node, pid_t pid, int signal)
-{
-	struct gn_orders *o = &slice_of(common, node)->orders;
-
-	if (signal == SIGTERM)
-		atomic_store_explicit(&o->leave, 1, memory_order_relaxed);
-	if (signal == SIGCONT)
-		atomic_store_explicit(&o->resumed, gn_now(), memory_order_relaxed);
-	kill(pid, signal);
-}
-
-static void drop_next(void *common, uint32_t node, uint32_t datagrams)
-{
-	atomic_store_explicit(&slice_of(common, node)->orders.drop_next, datagrams, memory_order_relaxed);
-}
-
-/* The node wrote the failure message, so it may lack the terminating NUL. */
-static void last_words(void *common, uint32_t node, char *ret, size_t size)
-{
-	const struct gn_counters *c = &slice_of(common, node)->counters;
-
-	snprintf(ret, size, "%.*s", (int)sizeof(c->failure), c->failure);
-}
-
-static uint64_t quiet(void *common)
-{
-	const struct gn_gossip_common *c = common;
-	struct gn_control *control = gn_shared_control(&c->shared);
-	uint64_t received = 0;
-
-	if (!atomic_load_explicit(&control->ended, memory_order_relaxed))
-		atomic_store_explicit(&control->ended, gn_now(), memory_order_relaxed);
-	atomic_store_explicit(&control->quiet, 1, memory_order_relaxed);
-	for (uint32_t m = 0; m < count(c); m++)
-		received += atomic_load_explicit(&gn_shared_slice(&c->shared, m)->counters.datagrams_received,
-						 memory_order_relaxed);
-	return received;
-}
-
-const struct gn_process_type gn_gossip_process = {
-	.waits_for_go = true,
-	.open = open_common,
-	.close = free,
-	.runs_in = gn_gossips,
-	.prepare = prepare_common,
-	.run = gn_gossip_main,
-	.wake = wake,
-	.go = go,
-	.begin = begin,
-	.signal = send_signal,
-	.drop_next = drop_next,
-	.get_error = last_words,
-	.quiet = quiet,
-};

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The gossip process: runs one protocol instance in its node's network namespace. This module also has the
- * main process's side, which controls the gossip processes.
- */
+/* The gossip process: runs one protocol instance in its node's network namespace. parent.c controls it. */
 #ifndef GN_LIVE_NODE_GOSSIP_PROCESS_H
 #define GN_LIVE_NODE_GOSSIP_PROCESS_H
 
@@ -38,5 +35,10 @@ struct gn_gossip_common {
  * Return: the exit status of the process.
  */
 int gn_gossip_main(void *common, const struct gn_node_job *job);
+
+/* Do the setup that all gossip processes can inherit across fork(), because each page that a new
+ * process touches costs a page fault. After a failure, each process tries again and reports the error.
+ * @common is a struct gn_gossip_common. */
+void gn_gossip_prepare(void *common);
 
 #endif

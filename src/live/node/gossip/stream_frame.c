@@ -2,7 +2,6 @@
 #include "live/node/gossip/stream_frame.h"
 
 #include "proto/core/format.h"
-#include "util/util.h"
 
 enum { EVENT = 0, LENGTH = 4, SIZE = 8, KIND = 10, RESERVED = 11, WAIT = 12, DATA = GN_STREAM_FRAME_HEADER };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A member can have thousands of connections, most of them idle, so they are watched with epoll. */
+/* Sends and receives the messages of a gossip process's streams. A member can have thousands of connections,
+ * most of them idle, so they are watched with epoll. */
 #include "live/node/gossip/streams.h"
 
 #include <netinet/in.h>
@@ -10,7 +11,6 @@
 #include <sys/socket.h>
 
 #include "live/node/gossip/tcp_socket.h"
-#include "util/util.h"
 
 enum {
 	/* Unsent bytes of a payload that the kernel may hold, so that TCP does not wait for this process. The

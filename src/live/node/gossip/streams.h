@@ -3,6 +3,9 @@
  * The streams of a gossip process (struct gn_stream_message): one TCP connection to each member to which it
  * sends, and one from each member that sends to it. Nothing blocks. When the process is killed, the kernel
  * resets its connections and transmits nothing more.
+ *
+ * TCP_NOTSENT_LOWAT keeps a message in the process until the earlier bytes have been transmitted, so that the
+ * protocol can still cancel it.
  */
 #ifndef GN_LIVE_NODE_GOSSIP_STREAMS_H
 #define GN_LIVE_NODE_GOSSIP_STREAMS_H
@@ -20,7 +23,6 @@ struct gn_stream_callbacks {
 	void (*waited)(void *context, gn_time since);	  /* a socket has been ready at least since then */
 };
 
-/* Return whether the gossip processes of @t use streams. */
 static inline bool gn_has_streams(const struct gn_topology *t)
 {
 	return t->gossip.n_members && !t->gossip.by_programs && gn_cluster_of(t).streams;

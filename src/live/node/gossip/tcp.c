@@ -6,7 +6,6 @@
 
 #include "live/node/gossip/tcp_socket.h"
 #include "proto/core/format.h"
-#include "util/util.h"
 
 #define TIMEOUT (10 * GN_SEC) /* lifetime of a connection: TCPTimeout of hashicorp/memberlist */
 

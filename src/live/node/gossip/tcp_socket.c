@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/gossip/tcp_socket.h"
 
-#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include "util/util.h"
+#include "live/node/socket.h"
 
 enum { BACKLOG = 4096 };
 
 static struct sockaddr_in address_of(const struct gn_topology *t, uint32_t member, uint16_t port)
 {
-	return (struct sockaddr_in){ .sin_family = AF_INET,
-				     .sin_port = htons(port),
-				     .sin_addr.s_addr = htonl(gn_address_of(t, member)) };
+	return gn_socket_address(gn_address_of(t, member), port);
 }
 
 static int enable(int fd, int level, int option)

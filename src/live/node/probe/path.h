@@ -4,8 +4,6 @@
 #ifndef GN_LIVE_NODE_PROBE_PATH_H
 #define GN_LIVE_NODE_PROBE_PATH_H
 
-#include <stdbool.h>
-
 #include "util/err.h"
 #include "util/time.h"
 
@@ -15,7 +13,6 @@ struct gn_probe_arrival {
 	gn_time sent, arrived;
 };
 
-/* The sender's summary of the test datagrams that it sent for a path measurement. */
 struct gn_probe_sent {
 	gn_time start;	      /* when datagram 0 was due */
 	gn_time first, last;  /* send times of the first and the last datagram */

@@ -13,7 +13,6 @@
 
 /* Payload of a `gossipnet probe` datagram. It uses host byte order, because both ends are the same
  * build. */
-
 struct gn_probe_datagram {
 	uint64_t id;
 	uint64_t number;
@@ -23,7 +22,7 @@ struct gn_probe_datagram {
 _Static_assert(sizeof(struct gn_probe_datagram) == GN_PROBE_SIZE_MIN,
 	       "the smallest probe datagram holds exactly this struct");
 
-/* The sending end of a `gossipnet probe` flow. */
+/* ---- the sender ---- */
 
 int gn_probe_own_address(struct in_addr *ret, struct gn_err *err)
 {
@@ -117,7 +116,7 @@ int gn_probe_send(const struct sockaddr_in *to, const struct gn_probe_flow *flow
 	return 0;
 }
 
-/* The receiving end of a `gossipnet probe` flow. */
+/* ---- the receiver ---- */
 
 enum {
 	BATCH = 64,

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/program/maelstrom.h"
 
-#include <arpa/inet.h>
 #include <inttypes.h>
 #include <jansson.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "live/node/addresses.h"
 #include "live/node/ipc_socket.h"
-#include "util/buffer.h"
 
 #define READ_INTERVAL (100 * GN_MSEC) /* interval of read requests while no messages arrive */
 #define READ_TIMEOUT  GN_SEC	      /* repeat a read request that the program may have lost */
@@ -26,7 +23,6 @@ enum {
 		20000, /* with more neighbor entries, a node gets only its own part of the topology */
 };
 
-/* A request that waits for its reply. */
 struct pending {
 	uint64_t id; /* 0 for a free slot */
 	void (*on_reply)(void *context, struct gn_json_span body);
@@ -34,7 +30,7 @@ struct pending {
 };
 
 struct gn_maelstrom {
-	struct gn_supervisor *k;
+	struct gn_supervisor *supervisor;
 	struct gn_descriptor peer_socket; /* UDP socket for messages from other nodes */
 	struct gn_descriptor input;	  /* the program's standard input; fd is -1 if it is not running */
 	struct gn_buffer unread;
@@ -69,19 +65,20 @@ static uint32_t number_in(const char *text)
 /* Maelstrom numbers its nodes from n0, and programs rely on that. Return: @id. */
 static const char *id_of(const struct gn_maelstrom *m, uint32_t member, char id[ID_SIZE])
 {
-	snprintf(id, ID_SIZE, "n%u", m->names_are_ids ? number_in(name_of(m->k->t, member)) : member);
+	snprintf(id, ID_SIZE, "n%u",
+		 m->names_are_ids ? number_in(name_of(m->supervisor->t, member)) : member);
 	return id;
 }
 
 static uint32_t own_member(const struct gn_maelstrom *m)
 {
-	return m->k->t->nodes[m->k->job->node].member;
+	return m->supervisor->t->nodes[m->supervisor->job->node].member;
 }
 
 /* Return the member that @dest addresses, or GN_NONE. A node's name works too, unless it looks like an ID. */
 static uint32_t member_of(const struct gn_maelstrom *m, const char *dest)
 {
-	const struct gn_topology *t = m->k->t;
+	const struct gn_topology *t = m->supervisor->t;
 	const uint32_t number = number_in(dest);
 
 	if (number != GN_NONE && !m->names_are_ids)
@@ -100,7 +97,7 @@ static void write_input(struct gn_maelstrom *m)
 		return;
 	if (gn_buffer_write(&m->unread, m->input.fd) < 0)
 		m->unread.n = 0; /* the program has closed its input */
-	gn_descriptor_watch(&m->k->loop, &m->input, m->unread.n ? EPOLLOUT : 0);
+	gn_descriptor_watch(&m->supervisor->loop, &m->input, m->unread.n ? EPOLLOUT : 0);
 }
 
 static void on_input(struct gn_descriptor *d)
@@ -113,7 +110,8 @@ static void queue_line(struct gn_maelstrom *m, const char *text, size_t n)
 {
 	if (m->unread.n + n + 1 > UNREAD_MAX || !gn_buffer_add(&m->unread, text, n, UNREAD_MAX) ||
 	    !gn_buffer_add(&m->unread, "\n", 1, UNREAD_MAX))
-		atomic_fetch_add_explicit(&m->k->own.slice->counters.messages_lost, 1, memory_order_relaxed);
+		atomic_fetch_add_explicit(&m->supervisor->own.slice->counters.messages_lost, 1,
+					  memory_order_relaxed);
 	write_input(m);
 }
 
@@ -187,9 +185,9 @@ static void on_read(void *context, struct gn_json_span body);
 /* Send a read request. Only one is outstanding at a time, because the reply may be long. */
 static void request_values(struct gn_maelstrom *m)
 {
-	const struct gn_event_table *table = m->k->common->setting.shared->event_table;
+	const struct gn_event_table *table = m->supervisor->common->setting.shared->event_table;
 
-	if (!m->k->t->n_events && (!table || !gn_event_table_end(table)))
+	if (!m->supervisor->t->n_events && (!table || !gn_event_table_end(table)))
 		return;
 	m->changed = m->reading;
 	if (m->reading && gn_now() < m->read_at + READ_TIMEOUT)
@@ -208,20 +206,19 @@ static void on_read(void *context, struct gn_json_span body)
 	for (struct gn_json_span item = { 0 }; gn_json_span_next(values, &item);) {
 		const uint64_t value = gn_json_span_natural(item);
 
-		if (value > 0 && value <= m->k->max_events)
-			gn_supervisor_record_arrival(m->k, (uint32_t)value - 1, now, GN_HOP_UNKNOWN);
+		if (value > 0 && value <= m->supervisor->max_events)
+			gn_supervisor_record_arrival(m->supervisor, (uint32_t)value - 1, now, GN_HOP_UNKNOWN);
 	}
 	m->reading = false;
 	if (m->changed && body.text)
 		request_values(m);
 }
 
-/* Count the messages that the socket dropped as lost. */
 static void count_drops(struct gn_maelstrom *m)
 {
 	const uint32_t dropped = gn_socket_drops(m->peer_socket.fd);
 
-	atomic_fetch_add_explicit(&m->k->own.slice->counters.messages_lost, dropped - m->dropped,
+	atomic_fetch_add_explicit(&m->supervisor->own.slice->counters.messages_lost, dropped - m->dropped,
 				  memory_order_relaxed);
 	m->dropped = dropped;
 }
@@ -231,9 +228,9 @@ static void on_read_time(struct gn_timer *timer)
 	struct gn_maelstrom *m = timer->context;
 
 	count_drops(m);
-	if (!m->k->paused)
+	if (!m->supervisor->paused)
 		request_values(m);
-	gn_timer_set(&m->k->loop, timer, gn_now() + READ_INTERVAL);
+	gn_timer_set(&m->supervisor->loop, timer, gn_now() + READ_INTERVAL);
 }
 
 static void on_broadcast(void *context GN_UNUSED, struct gn_json_span body GN_UNUSED)
@@ -245,7 +242,7 @@ static void send_topology(struct gn_maelstrom *m);
 /* If the topology file has no events, send the topology message only once an event has been published. */
 static void complete_topology(struct gn_maelstrom *m)
 {
-	const struct gn_event_table *table = m->k->common->setting.shared->event_table;
+	const struct gn_event_table *table = m->supervisor->common->setting.shared->event_table;
 
 	if (!m->has_topology && table && gn_event_table_end(table))
 		send_topology(m);
@@ -265,14 +262,14 @@ static void on_topology(void *context, struct gn_json_span body)
 
 	if (!body.text)
 		return;
-	gn_supervisor_notify_ready(m->k);
-	gn_timer_set(&m->k->loop, &m->read, gn_now() + READ_INTERVAL);
+	gn_supervisor_notify_ready(m->supervisor);
+	gn_timer_set(&m->supervisor->loop, &m->read, gn_now() + READ_INTERVAL);
 }
 
 /* Return the neighbors of @member in the overlay, or all other members if there is no overlay. */
 static json_t *neighbors_of(const struct gn_maelstrom *m, uint32_t member)
 {
-	const struct gn_gossip *g = &m->k->t->gossip;
+	const struct gn_gossip *g = &m->supervisor->t->gossip;
 	const uint32_t first = g->peers ? g->first_peer[member] : 0;
 	const uint32_t end = g->peers ? g->first_peer[member + 1] : g->n_members;
 	json_t *list = json_array();
@@ -290,14 +287,14 @@ static json_t *neighbors_of(const struct gn_maelstrom *m, uint32_t member)
 /* Send the whole topology, as Maelstrom does, or only this node's part if the whole is too large. */
 static void send_topology(struct gn_maelstrom *m)
 {
-	const struct gn_topology *t = m->k->t;
+	const struct gn_topology *t = m->supervisor->t;
 	const struct gn_gossip *g = &t->gossip;
 	const uint64_t all = g->peers ? g->first_peer[g->n_members] : (uint64_t)g->n_members * g->n_members;
 	json_t *topology = json_object();
 	char id[ID_SIZE];
 
 	for (uint32_t i = 0; i < g->n_members; i++)
-		if (all <= FULL_TOPOLOGY_MAX || g->members[i] == m->k->job->node)
+		if (all <= FULL_TOPOLOGY_MAX || g->members[i] == m->supervisor->job->node)
 			json_object_set_new(topology, id_of(m, i, id), neighbors_of(m, i));
 	m->has_topology = true;
 	request(m, json_pack("{s:s, s:o}", "type", "topology", "topology", topology), on_topology, m);
@@ -308,7 +305,7 @@ static void on_init(void *context, struct gn_json_span body)
 {
 	struct gn_maelstrom *m = context;
 
-	if (body.text && m->k->t->n_events)
+	if (body.text && m->supervisor->t->n_events)
 		send_topology(m);
 	else if (body.text)
 		on_topology(m, body);
@@ -322,11 +319,11 @@ void gn_maelstrom_end(struct gn_maelstrom *m)
 
 void gn_maelstrom_begin(struct gn_maelstrom *m, int input)
 {
-	const struct gn_topology *t = m->k->t;
+	const struct gn_topology *t = m->supervisor->t;
 	json_t *ids = json_array();
 	char id[ID_SIZE];
 
-	gn_descriptor_watch(&m->k->loop, &m->input, 0);
+	gn_descriptor_watch(&m->supervisor->loop, &m->input, 0);
 	gn_close_p(&m->input.fd);
 	m->input.fd = input;
 	m->unread.n = 0; /* discard the input for the previous process */
@@ -334,7 +331,7 @@ void gn_maelstrom_begin(struct gn_maelstrom *m, int input)
 	m->reading = m->changed = m->has_topology = false;
 	for (uint32_t i = 0; i < t->gossip.n_members; i++)
 		json_array_append_new(ids, json_string(id_of(m, i, id)));
-	gn_supervisor_log(m->k, "the Maelstrom ID of this node is %s", id_of(m, own_member(m), id));
+	gn_supervisor_log(m->supervisor, "the Maelstrom ID of this node is %s", id_of(m, own_member(m), id));
 	request(m, json_pack("{s:s, s:s, s:o}", "type", "init", "node_id", id, "node_ids", ids), on_init, m);
 }
 
@@ -355,16 +352,16 @@ static void handle_reply(struct gn_maelstrom *m, struct gn_json_span body)
 /* Report a message to a node that does not exist. If the message is a request, reply with an error. */
 static void reject(struct gn_maelstrom *m, struct gn_json_span dest, struct gn_json_span body)
 {
-	struct gn_counters *c = &m->k->own.slice->counters;
+	struct gn_counters *c = &m->supervisor->own.slice->counters;
 	const struct gn_json_span msg_id = gn_json_span_member(body, "msg_id");
 	char id[ID_SIZE];
 
 	if (!atomic_fetch_add_explicit(&c->messages_misaddressed, 1, memory_order_relaxed)) {
 		snprintf(c->unknown_destination, sizeof(c->unknown_destination), "%.*s", (int)dest.n,
 			 dest.text);
-		gn_supervisor_log(m->k,
+		gn_supervisor_log(m->supervisor,
 				  "cannot deliver a message to the unknown node %s; the IDs are n0 to n%u",
-				  c->unknown_destination, m->k->t->gossip.n_members - 1);
+				  c->unknown_destination, m->supervisor->t->gossip.n_members - 1);
 	}
 	if (msg_id.text)
 		queue_message(m, gn_format("{\"src\":%.*s,\"dest\":\"%s\",\"body\":{\"type\":\"error\","
@@ -375,13 +372,14 @@ static void reject(struct gn_maelstrom *m, struct gn_json_span dest, struct gn_j
 
 static void send_to(struct gn_maelstrom *m, uint32_t member, const char *line, size_t n)
 {
-	struct gn_counters *c = &m->k->own.slice->counters;
+	struct gn_counters *c = &m->supervisor->own.slice->counters;
 	const struct sockaddr_in to = { .sin_family = AF_INET,
-					.sin_port = htons(m->k->t->gossip.port),
-					.sin_addr.s_addr = htonl(gn_address_of(m->k->t, member)) };
+					.sin_port = htons(m->supervisor->t->gossip.port),
+					.sin_addr.s_addr = htonl(gn_address_of(m->supervisor->t, member)) };
 
 	if (n > MESSAGE_MAX)
-		gn_supervisor_log(m->k, "a Maelstrom message of %zu bytes is too long for a UDP datagram", n);
+		gn_supervisor_log(m->supervisor,
+				  "a Maelstrom message of %zu bytes is too long for a UDP datagram", n);
 	const bool sent = sendto(m->peer_socket.fd, line, n, MSG_DONTWAIT, (const struct sockaddr *)&to,
 				 sizeof(to)) >= 0;
 
@@ -399,9 +397,9 @@ void gn_maelstrom_handle_line(struct gn_maelstrom *m, const char *line, size_t n
 	const uint32_t member = to && !to_client ? member_of(m, to) : GN_NONE;
 
 	if (!to || !gn_json_span_is_object(body)) {
-		atomic_fetch_add_explicit(&m->k->own.slice->counters.messages_invalid, 1,
+		atomic_fetch_add_explicit(&m->supervisor->own.slice->counters.messages_invalid, 1,
 					  memory_order_relaxed);
-		gn_supervisor_log(m->k,
+		gn_supervisor_log(m->supervisor,
 				  "a Maelstrom program must write only JSON messages "
 				  "to standard output, found: %.*s",
 				  (int)GN_MIN(n, (size_t)60), line);
@@ -428,7 +426,7 @@ static void on_message(struct gn_descriptor *d)
 	for (int i = 0; i < BATCH_MAX && (n = recv(d->fd, text, sizeof(text), MSG_DONTWAIT)) > 0; i++) {
 		if (gn_json_span_is_object(gn_json_span_of(text, (size_t)n)) &&
 		    !memchr(text, '\n', (size_t)n)) {
-			atomic_fetch_add_explicit(&m->k->own.slice->counters.messages_received, 1,
+			atomic_fetch_add_explicit(&m->supervisor->own.slice->counters.messages_received, 1,
 						  memory_order_relaxed);
 			complete_topology(m);
 			queue_line(m, text, (size_t)n);
@@ -447,19 +445,19 @@ static void name_client(struct gn_maelstrom *m)
 	while (member_of(m, m->client) != GN_NONE);
 }
 
-int gn_maelstrom_open(struct gn_supervisor *k, struct gn_maelstrom **ret, struct gn_err *err)
+int gn_maelstrom_open(struct gn_supervisor *s, struct gn_maelstrom **ret, struct gn_err *err)
 {
 	struct gn_maelstrom *m = *ret = gn_alloc(1, sizeof(*m));
 
-	m->k = k;
-	m->peer_socket = (struct gn_descriptor){ .fd = k->messages, .on_ready = on_message, .context = m };
+	m->supervisor = s;
+	m->peer_socket = (struct gn_descriptor){ .fd = s->messages, .on_ready = on_message, .context = m };
 	m->input = (struct gn_descriptor){ .fd = -1, .on_ready = on_input, .context = m };
 	m->read = (struct gn_timer){ .on_expire = on_read_time, .context = m };
 	m->names_are_ids = true;
-	for (uint32_t i = 0; i < k->t->gossip.n_members; i++)
-		m->names_are_ids &= number_in(name_of(k->t, i)) < k->t->gossip.n_members;
+	for (uint32_t i = 0; i < s->t->gossip.n_members; i++)
+		m->names_are_ids &= number_in(name_of(s->t, i)) < s->t->gossip.n_members;
 	name_client(m);
-	return gn_descriptor_watch(&k->loop, &m->peer_socket, EPOLLIN) < 0
+	return gn_descriptor_watch(&s->loop, &m->peer_socket, EPOLLIN) < 0
 		       ? gn_fail(err, -ENOMEM, "cannot add the Maelstrom socket to the event loop")
 		       : 0;
 }

@@ -12,13 +12,10 @@
 
 struct gn_maelstrom;
 
-int gn_maelstrom_open(struct gn_supervisor *k, struct gn_maelstrom **ret, struct gn_err *err);
+int gn_maelstrom_open(struct gn_supervisor *s, struct gn_maelstrom **ret, struct gn_err *err);
 
-/*
- * Send the Maelstrom `init` message to a program that has just started. This function takes ownership of
- * @input, the pipe to the program's standard input. The program counts as ready once it has replied to the
- * initial messages.
- */
+/* Send `init` to a program that has just started, and take over @input, the pipe to its standard input. The
+ * program counts as ready once it has replied to the initial messages. */
 void gn_maelstrom_begin(struct gn_maelstrom *m, int input);
 
 /* Fail all Maelstrom requests that the program has not answered yet. Call this function when the program

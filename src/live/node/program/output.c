@@ -6,8 +6,6 @@
 #include <string.h>
 #include <sys/uio.h>
 
-#include "util/util.h"
-
 enum {
 	FILE_MAX = 16 << 20, /* maximum size of a node's output file in bytes */
 	LINES_MAX = 10000,   /* maximum lines per node in run.db */

@@ -3,12 +3,10 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <sys/wait.h>
 
 #include "live/node/enter.h"
 #include "live/node/mounts.h"
@@ -206,7 +204,7 @@ static bool accepts_exit(void *common, uint32_t node, int status)
 }
 
 /* Clear the message, so that it is reported only once. */
-static void last_words(void *common, uint32_t node, char *ret, size_t size)
+static void get_error(void *common, uint32_t node, char *ret, size_t size)
 {
 	struct gn_counters *c = &slice_of(common, node)->counters;
 
@@ -235,6 +233,6 @@ const struct gn_process_type gn_program_process = {
 	.signal = send_signal,
 	.is_done = is_done,
 	.accepts_exit = accepts_exit,
-	.get_error = last_words,
+	.get_error = get_error,
 	.quiet = quiet,
 };

@@ -6,7 +6,6 @@
 
 #include "live/node/process.h"
 #include "live/node/shared.h"
-#include "topo/topology.h"
 
 extern const struct gn_process_type gn_program_process;
 
@@ -44,16 +43,8 @@ struct gn_program_common {
 	int parent;	 /* pidfd of the main process */
 };
 
-/**
- * gn_supervisor_main() - main function of the process that supervises a user's program in a node.
- *
- * Call it as root, in the child right after the fork. It enters the node, sets up its file system, drops
- * privileges and starts the program. It then reads the program's output, records which events reach the
- * program, publishes the node's events, and finally stops the program.
- *
- * Return: EXIT_SUCCESS, GN_EXIT_CRASH_ACCEPTED, or EXIT_FAILURE with the reason in shared memory
- * (gn_counters.failure).
- */
+/* Run the supervisor. Call this as root, right after the fork. Return: EXIT_SUCCESS, GN_EXIT_CRASH_ACCEPTED,
+ * or EXIT_FAILURE with the reason in gn_counters.failure. */
 int gn_supervisor_main(void *common, const struct gn_node_job *job);
 
 /* Return what the topology makes of an abnormal exit of @program. That exit uses up an expectation. */

@@ -18,7 +18,7 @@
 enum { REPLY_MAX = 1 << 20 }; /* bytes of a reply that are searched */
 
 struct gn_state_watcher {
-	struct gn_supervisor *k;
+	struct gn_supervisor *supervisor;
 	const struct gn_state_plan *plan;
 	struct gn_pattern *pattern;
 	bool had_value;
@@ -41,9 +41,9 @@ struct health_state {
 	struct gn_state_plan plan;
 };
 
-static uint32_t count_watchers(const struct gn_supervisor *k)
+static uint32_t count_watchers(const struct gn_supervisor *s)
 {
-	return k->program->n_states + k->has_health;
+	return s->program->n_states + s->has_health;
 }
 
 /* ---- logging changes ---- */
@@ -52,30 +52,30 @@ static uint32_t count_watchers(const struct gn_supervisor *k)
 static void log_change(struct gn_timer *retry)
 {
 	struct gn_state_watcher *w = retry->context;
-	struct gn_supervisor *k = w->k;
+	struct gn_supervisor *s = w->supervisor;
 	struct gn_record piece = { .type = GN_RECORD_STATE_TEXT };
 	const size_t n = strlen(w->text), step = sizeof(piece.state_text.bytes);
 	const struct gn_record r = { .type = GN_RECORD_STATE,
 				     .t = w->t,
 				     .state = { .earliest = w->earliest,
-						.generation = k->job->generation,
-						.index = (uint8_t)(w - k->states),
+						.generation = s->job->generation,
+						.index = (uint8_t)(w - s->states),
 						.status = (uint8_t)w->status,
 						.length = (uint8_t)n } };
-	const bool fits = gn_ring_unread(k->own.slice) + n / step + 2 <= k->own.capacity / 4 * 3;
+	const bool fits = gn_ring_unread(s->own.slice) + n / step + 2 <= s->own.capacity / 4 * 3;
 
 	if (!fits && !retry->serial)
-		gn_timer_set(&k->loop, retry, gn_now() + RETRY_INTERVAL);
+		gn_timer_set(&s->loop, retry, gn_now() + RETRY_INTERVAL);
 	if (!fits)
 		return;
 	if (retry->serial)
-		gn_timer_set(&k->loop, retry, GN_NEVER);
+		gn_timer_set(&s->loop, retry, GN_NEVER);
 	for (size_t at = 0; at < n; at += step) {
 		piece.state_text.offset = (uint8_t)at;
 		memcpy(piece.state_text.bytes, w->text + at, GN_MIN(step, n - at));
-		gn_ring_write(k->own.slice, k->own.capacity, &piece);
+		gn_ring_write(s->own.slice, s->own.capacity, &piece);
 	}
-	gn_ring_write(k->own.slice, k->own.capacity, &r);
+	gn_ring_write(s->own.slice, s->own.capacity, &r);
 }
 
 /* Report an observation. If it is a change, that change happened between @earliest and @t. */
@@ -89,8 +89,10 @@ static void observe(struct gn_state_watcher *w, enum gn_state_status status, con
 		return;
 	w->had_value |= status == GN_STATE_KNOWN;
 	/* Nothing reads the ring before the run starts, and only the last value from that time matters. */
-	if (w->retry.serial && gn_supervisor_run_started(w->k) && w->t >= gn_supervisor_start_time(w->k))
-		atomic_fetch_add_explicit(&w->k->own.slice->counters.log_dropped, 1, memory_order_relaxed);
+	if (w->retry.serial && gn_supervisor_run_started(w->supervisor) &&
+	    w->t >= gn_supervisor_start_time(w->supervisor))
+		atomic_fetch_add_explicit(&w->supervisor->own.slice->counters.log_dropped, 1,
+					  memory_order_relaxed);
 	w->status = status;
 	w->earliest = earliest;
 	w->t = t;
@@ -137,11 +139,11 @@ static void finish(struct value *v)
 		snprintf(v->text + sizeof(v->text) - SUFFIX, SUFFIX, "...#%016" PRIx64, v->trimmed_hash);
 }
 
-static bool append_group(struct value *v, const struct gn_pattern *p, const struct gn_pattern_subject *s,
-			 uint32_t group)
+static bool append_group(struct value *v, const struct gn_pattern *p,
+			 const struct gn_pattern_subject *subject, uint32_t group)
 {
 	struct gn_pattern_subject part;
-	const bool matched = gn_pattern_capture(p, s, group, &part);
+	const bool matched = gn_pattern_capture(p, subject, group, &part);
 
 	if (matched)
 		append(v, part.text, part.n);
@@ -149,25 +151,26 @@ static bool append_group(struct value *v, const struct gn_pattern *p, const stru
 }
 
 static void append_first_group(struct value *v, const struct gn_pattern *p,
-			       const struct gn_pattern_subject *s)
+			       const struct gn_pattern_subject *subject)
 {
 	for (uint32_t group = 1; group <= gn_pattern_groups(p); group++)
-		if (append_group(v, p, s, group))
+		if (append_group(v, p, subject, group))
 			return;
-	append_group(v, p, s, 0);
+	append_group(v, p, subject, 0);
 }
 
-/* Search @s for a value, using @v as a buffer. Return: the value, or NULL if there is none. */
-static const char *extract(struct gn_state_watcher *w, const struct gn_pattern_subject *s, struct value *v)
+/* Search @subject for a value, using @v as a buffer. Return: the value, or NULL if there is none. */
+static const char *extract(struct gn_state_watcher *w, const struct gn_pattern_subject *subject,
+			   struct value *v)
 {
 	v->n = v->trimmed = 0;
-	if (!gn_pattern_find(w->pattern, s))
+	if (!gn_pattern_find(w->pattern, subject))
 		return NULL;
 	if (!w->plan->as)
-		append_first_group(v, w->pattern, s);
+		append_first_group(v, w->pattern, subject);
 	for (const char *c = w->plan->as; c && *c; c++) {
 		if (*c == '$' && isdigit((unsigned char)c[1]))
-			append_group(v, w->pattern, s, (uint32_t)(*++c - '0'));
+			append_group(v, w->pattern, subject, (uint32_t)(*++c - '0'));
 		else
 			append(v, c, 1);
 	}
@@ -178,12 +181,12 @@ static const char *extract(struct gn_state_watcher *w, const struct gn_pattern_s
 	return v->n ? v->text : NULL;
 }
 
-void gn_state_watchers_match_line(struct gn_supervisor *k, const struct gn_pattern_subject *line, gn_time t)
+void gn_state_watchers_match_line(struct gn_supervisor *s, const struct gn_pattern_subject *line, gn_time t)
 {
 	struct value buffer;
 
-	for (uint32_t i = 0; k->states && i < k->program->n_states; i++) {
-		struct gn_state_watcher *w = &k->states[i];
+	for (uint32_t i = 0; s->states && i < s->program->n_states; i++) {
+		struct gn_state_watcher *w = &s->states[i];
 
 		if (!w->pattern || gn_state_is_polled(w->plan) || w->status == GN_STATE_STOPPED)
 			continue;
@@ -201,28 +204,28 @@ static bool is_polling(const struct gn_state_watcher *w, bool of_health)
 	return w->exchanger && w->status != GN_STATE_STOPPED && (w->health != NULL) == of_health;
 }
 
-static void publish_confirmation(struct gn_supervisor *k, bool of_health)
+static void publish_confirmation(struct gn_supervisor *s, bool of_health)
 {
 	gn_time t = gn_now();
 
-	for (const struct gn_state_watcher *w = k->states; w < k->states + count_watchers(k); w++)
+	for (const struct gn_state_watcher *w = s->states; w < s->states + count_watchers(s); w++)
 		if (is_polling(w, of_health))
 			t = GN_MIN(t, w->polled);
-	k->own.slice->counters.confirmed_at[of_health] = t;
+	s->own.slice->counters.confirmed_at[of_health] = t;
 }
 
-void gn_state_watchers_confirm(struct gn_supervisor *k, bool of_health)
+void gn_state_watchers_confirm(struct gn_supervisor *s, bool of_health)
 {
 	const gn_time now = gn_now();
 
-	for (struct gn_state_watcher *w = k->states; w < k->states + count_watchers(k); w++) {
+	for (struct gn_state_watcher *w = s->states; w < s->states + count_watchers(s); w++) {
 		if (!is_polling(w, of_health) || gn_exchanger_in_flight(w->exchanger) ||
 		    now < w->requested + CONFIRM_INTERVAL)
 			continue;
 		w->requested = now;
-		gn_timer_set(&k->loop, &w->next_poll, now);
+		gn_timer_set(&s->loop, &w->next_poll, now);
 	}
-	publish_confirmation(k, of_health);
+	publish_confirmation(s, of_health);
 }
 
 static void observe_reply(struct gn_state_watcher *w, const struct gn_exchange_result *result, gn_time now)
@@ -243,26 +246,26 @@ static void observe_reply(struct gn_state_watcher *w, const struct gn_exchange_r
 static void observe_health(struct gn_state_watcher *w, const struct gn_exchange_result *result, gn_time sent,
 			   gn_time now)
 {
-	struct gn_supervisor *k = w->k;
+	struct gn_supervisor *s = w->supervisor;
 	const enum gn_health_status before = w->health->status;
 
-	if (result->outcome && (k->paused || k->resumed_at > sent)) { /* the pause may be the cause */
-		gn_timer_set(&k->loop, &w->next_poll, now);
+	if (result->outcome && (s->paused || s->resumed_at > sent)) { /* the pause may be the cause */
+		gn_timer_set(&s->loop, &w->next_poll, now);
 		return;
 	}
-	snprintf(k->health_failure, sizeof(k->health_failure), "%s", result->detail);
-	gn_timer_set(&k->loop, &w->next_poll, gn_health_update(w->health, !result->outcome, sent, now));
+	snprintf(s->health_failure, sizeof(s->health_failure), "%s", result->detail);
+	gn_timer_set(&s->loop, &w->next_poll, gn_health_update(w->health, !result->outcome, sent, now));
 	observe(w, GN_STATE_KNOWN, gn_health_name(w->health->status), sent, now);
 	if (w->health->status == before)
 		return;
 	if (w->health->status == GN_HEALTH_HEALTHY) {
-		gn_supervisor_reach(k, GN_HEALTHY);
+		gn_supervisor_reach(s, GN_HEALTHY);
 		return;
 	}
 	const char *cause = result->outcome == GN_REPLY_TIMEOUT ? "it timed out" : result->detail;
 
-	gn_supervisor_log(k, "the health check failed: %s", cause);
-	gn_supervisor_miss(k, GN_REACHED(GN_HEALTHY), "the program is unhealthy (%s)", cause);
+	gn_supervisor_log(s, "the health check failed: %s", cause);
+	gn_supervisor_miss(s, GN_REACHED(GN_HEALTHY), "the program is unhealthy (%s)", cause);
 }
 
 static void on_reply(void *context, uint64_t sent, const struct gn_exchange_result *result)
@@ -270,35 +273,35 @@ static void on_reply(void *context, uint64_t sent, const struct gn_exchange_resu
 	struct gn_state_watcher *w = context;
 	const gn_time now = gn_now();
 
-	if (w->status == GN_STATE_STOPPED || w->k->stopping)
+	if (w->status == GN_STATE_STOPPED || w->supervisor->stopping)
 		return;
 	if (w->health)
 		observe_health(w, result, sent, now);
 	else if (!result->outcome)
 		observe_reply(w, result, now);
-	else if (!w->k->paused)
+	else if (!w->supervisor->paused)
 		observe(w, GN_STATE_NO_REPLY, result->detail, w->polled, now);
 	if (!w->health)
-		gn_timer_set(&w->k->loop, &w->next_poll, sent + w->plan->every);
+		gn_timer_set(&w->supervisor->loop, &w->next_poll, sent + w->plan->every);
 	if (!w->health || !result->outcome)
 		w->polled = sent;
-	publish_confirmation(w->k, w->health);
+	publish_confirmation(w->supervisor, w->health);
 }
 
 /* Record for how long the value has not been confirmed. */
 static void log_overdue(const struct gn_state_watcher *w, gn_time now)
 {
-	struct gn_supervisor *k = w->k;
+	struct gn_supervisor *s = w->supervisor;
 	const struct gn_record r = { .type = GN_RECORD_STATE,
 				     .t = now,
-				     .state = { .earliest = GN_MAX(w->polled, k->resumed_at),
-						.generation = k->job->generation,
-						.index = (uint8_t)(w - k->states),
+				     .state = { .earliest = GN_MAX(w->polled, s->resumed_at),
+						.generation = s->job->generation,
+						.index = (uint8_t)(w - s->states),
 						.status = GN_STATE_OVERDUE } };
 
-	if (w->status == GN_STATE_KNOWN && !k->paused && gn_supervisor_run_started(k) &&
-	    gn_ring_unread(k->own.slice) < k->own.capacity / 2)
-		gn_ring_write(k->own.slice, k->own.capacity, &r);
+	if (w->status == GN_STATE_KNOWN && !s->paused && gn_supervisor_run_started(s) &&
+	    gn_ring_unread(s->own.slice) < s->own.capacity / 2)
+		gn_ring_write(s->own.slice, s->own.capacity, &r);
 }
 
 static void on_poll(struct gn_timer *timer)
@@ -306,11 +309,11 @@ static void on_poll(struct gn_timer *timer)
 	struct gn_state_watcher *w = timer->context;
 	const gn_time now = gn_now();
 
-	if (w->k->stopping)
+	if (w->supervisor->stopping)
 		return;
 	if (gn_exchanger_in_flight(w->exchanger)) {
 		log_overdue(w, now);
-	} else if (gn_supervisor_defer_if_paused(w->k, timer)) {
+	} else if (gn_supervisor_defer_if_paused(w->supervisor, timer)) {
 		/* The old value must not return after the pause, because a new poll follows at once. */
 		if (!w->health)
 			observe(w, GN_STATE_PAUSED, "", now, now);
@@ -319,48 +322,48 @@ static void on_poll(struct gn_timer *timer)
 		gn_exchange_start(w->exchanger, NULL, now + w->plan->timeout, now);
 	}
 	if (!w->health && gn_exchanger_in_flight(w->exchanger))
-		gn_timer_set(&w->k->loop, timer, now + GN_SLOW_POLL);
+		gn_timer_set(&w->supervisor->loop, timer, now + GN_SLOW_POLL);
 }
 
-bool gn_state_watchers_reaped(struct gn_supervisor *k, pid_t pid, int status)
+bool gn_state_watchers_reaped(struct gn_supervisor *s, pid_t pid, int status)
 {
-	for (uint32_t i = 0; i < count_watchers(k); i++)
-		if (k->states[i].exchanger && gn_exchanger_reaped(k->states[i].exchanger, pid, status))
+	for (uint32_t i = 0; i < count_watchers(s); i++)
+		if (s->states[i].exchanger && gn_exchanger_reaped(s->states[i].exchanger, pid, status))
 			return true;
 	return false;
 }
 
 /* ---- the program's life cycle ---- */
 
-void gn_state_watchers_start(struct gn_supervisor *k)
+void gn_state_watchers_start(struct gn_supervisor *s)
 {
 	const gn_time now = gn_now();
 
-	for (uint32_t i = 0; i < k->program->n_states; i++) {
-		struct gn_state_watcher *w = &k->states[i];
+	for (uint32_t i = 0; i < s->program->n_states; i++) {
+		struct gn_state_watcher *w = &s->states[i];
 
 		observe(w, GN_STATE_STARTING, "", now, now);
 		w->polled = now;
 		if (w->exchanger)
-			gn_timer_set(&k->loop, &w->next_poll, now + GN_MIN(w->plan->every, FIRST_POLL));
+			gn_timer_set(&s->loop, &w->next_poll, now + GN_MIN(w->plan->every, FIRST_POLL));
 	}
-	if (k->has_health) {
-		struct gn_state_watcher *w = &k->states[k->program->n_states];
+	if (s->has_health) {
+		struct gn_state_watcher *w = &s->states[s->program->n_states];
 
-		gn_timer_set(&k->loop, &w->next_poll, gn_health_start(w->health, now));
+		gn_timer_set(&s->loop, &w->next_poll, gn_health_start(w->health, now));
 		observe(w, GN_STATE_KNOWN, gn_health_name(w->health->status), now, now);
 	}
 }
 
-void gn_state_watchers_stop(struct gn_supervisor *k, bool only_health)
+void gn_state_watchers_stop(struct gn_supervisor *s, bool only_health)
 {
 	const gn_time now = gn_now();
 
-	for (uint32_t i = only_health ? k->program->n_states : 0; i < count_watchers(k); i++) {
-		struct gn_state_watcher *w = &k->states[i];
+	for (uint32_t i = only_health ? s->program->n_states : 0; i < count_watchers(s); i++) {
+		struct gn_state_watcher *w = &s->states[i];
 
 		observe(w, GN_STATE_STOPPED, "", now, now);
-		gn_timer_set(&k->loop, &w->next_poll, GN_NEVER);
+		gn_timer_set(&s->loop, &w->next_poll, GN_NEVER);
 		if (w->exchanger)
 			gn_exchanger_cancel(w->exchanger);
 	}
@@ -377,18 +380,18 @@ int gn_state_watchers_load(const struct gn_program *program, struct gn_err *err)
 	return r;
 }
 
-static int open_watcher(struct gn_supervisor *k, const struct gn_state_plan *plan, struct gn_state_watcher *w,
+static int open_watcher(struct gn_supervisor *s, const struct gn_state_plan *plan, struct gn_state_watcher *w,
 			struct gn_err *err)
 {
-	const struct gn_exchanger_options o = { .loop = &k->loop,
-						.topology = k->t,
-						.node = k->job->node,
+	const struct gn_exchanger_options o = { .loop = &s->loop,
+						.topology = s->t,
+						.node = s->job->node,
 						.plan = &plan->poll,
 						.reply_max = REPLY_MAX,
 						.on_done = on_reply,
 						.context = w };
 
-	*w = (struct gn_state_watcher){ .k = k,
+	*w = (struct gn_state_watcher){ .supervisor = s,
 					.plan = plan,
 					.status = GN_STATE_STOPPED,
 					.retry = { .on_expire = log_change, .context = w },
@@ -398,32 +401,32 @@ static int open_watcher(struct gn_supervisor *k, const struct gn_state_plan *pla
 	return r == 0 && gn_state_is_polled(plan) ? gn_exchanger_new(&o, &w->exchanger, err) : r;
 }
 
-static int open_health(struct gn_supervisor *k, struct gn_state_watcher *w, struct gn_err *err)
+static int open_health(struct gn_supervisor *s, struct gn_state_watcher *w, struct gn_err *err)
 {
-	const struct gn_health health = gn_health_of(k->program, k->awaited);
+	const struct gn_health health = gn_health_of(s->program, s->awaited);
 
 	if (!health.check.command)
 		return 0;
-	struct health_state *s = gn_alloc(1, sizeof(*s));
+	struct health_state *state = gn_alloc(1, sizeof(*state));
 
-	s->health = health;
-	s->plan = (struct gn_state_plan){
+	state->health = health;
+	state->plan = (struct gn_state_plan){
 		.poll = { .kind = GN_EXCHANGE_COMMAND, .command = health.check.command },
 		.timeout = health.check.timeout,
 	};
-	const int r = open_watcher(k, &s->plan, w, err);
+	const int r = open_watcher(s, &state->plan, w, err);
 
-	w->health = &s->health;
-	k->has_health = true;
+	w->health = &state->health;
+	s->has_health = true;
 	return r;
 }
 
-int gn_state_watchers_open(struct gn_supervisor *k, struct gn_err *err)
+int gn_state_watchers_open(struct gn_supervisor *s, struct gn_err *err)
 {
 	int r = 0;
 
-	k->states = gn_alloc(k->program->n_states + 1, sizeof(*k->states));
-	for (uint32_t i = 0; r == 0 && i < k->program->n_states; i++)
-		r = open_watcher(k, &k->program->states[i], &k->states[i], err);
-	return r < 0 ? r : open_health(k, &k->states[k->program->n_states], err);
+	s->states = gn_alloc(s->program->n_states + 1, sizeof(*s->states));
+	for (uint32_t i = 0; r == 0 && i < s->program->n_states; i++)
+		r = open_watcher(s, &s->program->states[i], &s->states[i], err);
+	return r < 0 ? r : open_health(s, &s->states[s->program->n_states], err);
 }

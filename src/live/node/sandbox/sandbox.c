@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/node/faults/clock/tracer.h"
 #include "live/node/sandbox/sandbox.h"
+#include "live/node/faults/clock/tracer.h"
 
 #include <fcntl.h>
 #include <linux/nsfs.h>
 #include <sched.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
@@ -14,8 +13,8 @@
 #include <sys/wait.h>
 
 #include "live/net/sysctls.h"
-#include "live/node/faults/setup.h"
 #include "live/node/container/container.h"
+#include "live/node/faults/setup.h"
 #include "live/node/shared.h"
 #include "live/node/shm.h"
 #include "util/compat.h"

@@ -18,11 +18,8 @@
 int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn_enter *e, const char *result,
 		     struct gn_program_user *ret_user, int *ret_dir, struct gn_err *err);
 
-/*
- * Arrange for this process to get SIGKILL when its parent dies. @parent is a pidfd of the parent, needed
- * because getppid() does not work across PID namespaces. The kernel clears the setting when the process
- * changes its user, so call this function after such a change.
- */
+/* Get SIGKILL when the parent dies. @parent is its pidfd, because getppid() does not work across PID
+ * namespaces. Call this after any change of the user, which clears the setting. */
 int gn_die_with_parent_fd(int parent, struct gn_err *err);
 
 /*

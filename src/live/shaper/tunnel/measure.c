@@ -5,7 +5,6 @@
  * the largest datagram without relying on ICMP, as in RFC 8899.
  */
 #include <endian.h>
-#include <poll.h>
 #include <string.h>
 
 #include "live/shaper/tunnel/datagram.h"

@@ -10,8 +10,8 @@
 #ifndef GN_LIVE_SHAPER_TUNNEL_PACKING_H
 #define GN_LIVE_SHAPER_TUNNEL_PACKING_H
 
-#include "live/shaper/tunnel/datagram.h"
 #include "live/shaper/frame.h"
+#include "live/shaper/tunnel/datagram.h"
 
 /* The kernel's limits for UDP_SEGMENT. */
 enum { GN_TRAIN_BYTES = 65000, GN_TRAIN_DATAGRAMS = 64 };

@@ -2,7 +2,6 @@
 #include "live/shaper/tunnel/socket.h"
 
 #include <netinet/udp.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 

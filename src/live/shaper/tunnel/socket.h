@@ -19,7 +19,6 @@ struct gn_datagram_train {
 int gn_tunnel_socket_send(const struct gn_tunnels *t, const struct gn_datagram_train *trains, uint32_t n,
 			  bool *offloads);
 
-/* Return whether the kernel knows UDP_SEGMENT. */
 bool gn_tunnel_socket_offloads(const struct gn_tunnels *t);
 
 /* Return the size of the receive buffer in bytes. */

@@ -4,7 +4,9 @@
  * sends them when they are due.
  *
  * The thread handles arrivals and departures in the order of their times, as a discrete-event simulation that
- * follows the clock. A frame's time is the kernel's timestamp, so reading it late changes nothing.
+ * follows the clock. A frame's time is the kernel's timestamp, so reading it late changes nothing, and under
+ * load the thread can sleep through arrivals. If a frame leaves one link late, the next link's delay is
+ * shortened by that much.
  *
  * In a distributed run, every thread sends into the tunnels. The first thread reads them, and passes each
  * frame to the thread of its link direction.
@@ -12,61 +14,9 @@
 #ifndef GN_LIVE_SHAPER_USER_FORWARDING_H
 #define GN_LIVE_SHAPER_USER_FORWARDING_H
 
-#include <linux/if_packet.h>
-#include <sys/socket.h>
-
-#include "live/shaper/shaper.h"
 #include "live/shaper/tunnel/endpoint.h"
-#include "live/shaper/user/links.h"
-
-/* The measurements by which a thread of the userspace shaper judges itself. A zeroed struct is empty. */
-
-enum { GN_LATENESS_BUCKETS = 512 };
-
-struct gn_thread_load {
-	uint64_t lateness[GN_LATENESS_BUCKETS]; /* a histogram with eight buckets per power of two */
-	gn_dur lateness_max, saturated;
-	uint64_t missed, peak_rate;
-	/* The current sampling interval: when it began, the time slept, and the frames read. */
-	gn_time began;
-	gn_dur slept;
-	uint64_t frames;
-};
-
-/* Count a packet that left @lateness after its departure time. */
-void gn_load_add_lateness(struct gn_thread_load *l, gn_dur lateness);
-
-/* Add the measurements of one thread to @sum. */
-struct gn_shaper_load gn_load_summary(const struct gn_thread_load *l);
-
-/*
- * The packet socket through which one thread of the userspace shaper receives and sends the frames of all
- * links. It receives through a memory-mapped ring (TPACKET_V2), which costs no system call and holds 16 MiB
- * whatever the limit of socket buffers is. It sends in batches, and merges consecutive TCP segments.
- */
-
-#define GN_SEND_BATCH 128 /* frames */
-
-struct gn_packet_io {
-	int fd;
-	uint8_t *ring;
-	uint32_t slot_size, slots_per_block, n_slots;
-	uint32_t next_slot;
-	uint32_t merges_up_to; /* size of the largest frame that may be merged with others */
-
-	/* The frames to send, in order, and the packets into which they are merged. */
-	struct gn_outgoing {
-		struct gn_frame *frame;
-		gn_time due;
-		uint32_t skipped;	  /* bytes of headers that the packet has already */
-		struct gn_outgoing *next; /* the next frame of the same packet, or NULL */
-	} outgoing[GN_SEND_BATCH];
-	struct gn_outgoing_packet {
-		struct gn_segments segments;
-		struct gn_outgoing *first, *last;
-	} packets[GN_SEND_BATCH];
-	uint32_t n_outgoing, n_packets;
-};
+#include "live/shaper/user/load.h"
+#include "live/shaper/user/packet_io.h"
 
 enum { GN_WORKERS_MAX = GN_FRAME_LANES, GN_CREDITS = 4096 };
 

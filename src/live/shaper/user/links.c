@@ -1,58 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/user/links.h"
 
-#include <pthread.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "live/shaper/frame.h"
+#include "live/shaper/user/senders.h"
 #include "topo/ethernet.h"
 #include "topo/machines/protocol_clock.h"
 
-/* Remembers the first sender of the packets that the userspace shaper hands to a switch or router, so that it
- * recognizes them when they return, even with the addresses that NAT has given them. */
-
-enum { BUCKETS = 4096, WAYS = 8 };
-
-struct gn_senders {
-	pthread_mutex_t lock;
-	struct entry {
-		uint64_t identity;
-		struct gn_frame_history history;
-	} buckets[BUCKETS][WAYS]; /* the newest first */
-};
-
-static struct entry *bucket_of(struct gn_senders *s, uint64_t identity)
-{
-	return s->buckets[(identity ^ identity >> 32) % BUCKETS];
-}
-
-/* Store f->history, in place of that of a packet from long ago. */
-static void senders_remember(struct gn_senders *s, const struct gn_frame *f)
-{
-	const uint64_t identity = gn_frame_identity(f);
-	struct entry *bucket = bucket_of(s, identity);
-
-	if (!identity)
-		return;
-	pthread_mutex_lock(&s->lock);
-	memmove(bucket + 1, bucket, (WAYS - 1) * sizeof(*bucket));
-	*bucket = (struct entry){ identity, f->history };
-	pthread_mutex_unlock(&s->lock);
-}
-
-/* Restore f->history if the packet has been remembered. */
-static void senders_recall(struct gn_senders *s, struct gn_frame *f)
-{
-	const uint64_t identity = gn_frame_identity(f);
-	const struct entry *bucket = bucket_of(s, identity);
-
-	pthread_mutex_lock(&s->lock);
-	for (size_t i = WAYS; identity && i--;)
-		if (bucket[i].identity == identity)
-			f->history = bucket[i].history;
-	pthread_mutex_unlock(&s->lock);
-}
+/* ---- frames that cross machines ---- */
 
 /* A table of a distribution has no value beyond this many standard deviations. */
 enum { DEVIATIONS_MAX = 4 };
@@ -114,7 +69,6 @@ static void forwarder_announce_port(struct gn_forwarder *fw, uint32_t link, gn_t
 	free(f);
 }
 
-/* Count a frame from another machine as late, unless it has been counted before. */
 static void forwarder_count_late(struct gn_forwarder *fw, struct gn_frame *f, gn_dur lateness)
 {
 	if (!f->origin)
@@ -545,7 +499,6 @@ static bool exports_on_arrival(struct gn_forwarder *fw, struct gn_frame *f, gn_t
 	return true;
 }
 
-/* Hand a frame to the node at the end of its link. */
 static void deliver(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 {
 	uint32_t changed;
@@ -563,7 +516,7 @@ static void deliver(struct gn_forwarder *fw, struct gn_frame *f, gn_time t)
 			forwarder_judge_late(fw, f, t);
 		if (fw->links->senders &&
 		    may_forward(fw->links->t, gn_sender_of(fw->links->t, f->direction ^ 1)))
-			senders_remember(fw->links->senders, f);
+			gn_senders_remember(fw->links->senders, f);
 		fw->transmit(fw, f, t);
 	}
 }
@@ -648,7 +601,7 @@ void gn_forwarder_enter(struct gn_forwarder *fw, struct gn_frame *f, gn_time sen
 	const struct gn_node *sender = &t->nodes[gn_sender_of(t, f->direction)];
 
 	if (fw->links->senders && may_forward(t, gn_sender_of(t, f->direction)))
-		senders_recall(fw->links->senders, f);
+		gn_senders_recall(fw->links->senders, f);
 	if (fw->links->senders)
 		find_sender(fw->links, f);
 	if (!gn_bridges(sender->kind))

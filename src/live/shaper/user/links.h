@@ -5,21 +5,24 @@
  *
  * Any thread may pass frames through the links. The functions that change or read the state of the links
  * require that no thread does so at the same time.
+ *
+ * In a distributed run, each queue is modelled on one machine, which also counts and captures its frames. As
+ * a rule, that is the machine of the sender. It exports a frame as soon as the departure time is known, and
+ * the frame waits for that time on the next machine, so the link's delay absorbs the transit.
+ *
+ * The direction from a switch to a host or router is modelled on the receiver's machine instead. A frame on
+ * the fast path (switches.h) therefore never visits the switch's machine, and the delays of both links can
+ * absorb its transit. A switch with a shared rate is the exception, because all its frames meet in one queue.
  */
 #ifndef GN_LIVE_SHAPER_USER_LINKS_H
 #define GN_LIVE_SHAPER_USER_LINKS_H
 
-#include "link/pair_rules.h"
-#include "live/shaper/readback.h"
 #include "live/shaper/tunnel/tunnels.h"
-#include "live/shaper/address_keys.h"
 #include "live/shaper/user/departures.h"
 #include "live/shaper/user/paths.h"
 #include "live/shaper/user/switches.h"
 #include "live/shaper/user/taps.h"
 #include "topo/schedule/active_faults.h"
-
-/* The state of the links inside the userspace shaper, and of a thread that passes frames through them. */
 
 struct gn_links {
 	const struct gn_topology *t; /* borrowed, like @diversions */
@@ -38,7 +41,7 @@ struct gn_links {
 	struct gn_user_taps taps;
 	_Atomic uint64_t down_drops, partition_drops, rule_hits[GN_RULE_COUNTERS],
 		rule_drops[GN_RULE_COUNTERS];
-	/* Only in a distributed run; see crossings.h. */
+	/* Only in a distributed run. */
 	gn_time *changed;     /* by link: when it last went down or up */
 	gn_dur transit_bound; /* a time within which frames from other machines normally arrive */
 };
@@ -62,19 +65,6 @@ struct gn_forwarder {
 	struct gn_tunnel_counters *tunnels; /* by machine */
 };
 
-/*
- * How the machines of a distributed run divide the links among their shapers.
- *
- * Each queue is modelled on one machine, which also counts and captures its frames. As a rule, that is the
- * machine of the sender. It exports a frame as soon as the departure time is known, and the frame waits for
- * that time on the next machine, so the link's delay absorbs the transit.
- *
- * The direction from a switch to a host or router is modelled on the receiver's machine instead. A frame on
- * the fast path (switches.h) therefore never visits the switch's machine, and the delays of both links can
- * absorb its transit. A switch with a shared rate is the exception, because all its frames meet in one queue.
- */
-
-/* Return whether a link direction is modelled on the receiver's machine. */
 static inline bool gn_is_modelled_at_receiver(const struct gn_topology *t, uint32_t direction)
 {
 	const struct gn_node *from = &t->nodes[gn_sender_of(t, direction)];
@@ -83,7 +73,6 @@ static inline bool gn_is_modelled_at_receiver(const struct gn_topology *t, uint3
 	       !gn_bridges(t->nodes[gn_sender_of(t, direction ^ 1)].kind);
 }
 
-/* Return the machine of the node that receives from a link direction. */
 static inline uint32_t gn_receiving_machine(const struct gn_topology *t, uint32_t direction)
 {
 	return t->placement->machine_of[gn_sender_of(t, direction ^ 1)];
@@ -120,7 +109,6 @@ void gn_links_set_down(struct gn_links *l, uint32_t link, bool down, gn_time now
 /* Set the time from which packet-delivery traces count. */
 void gn_links_set_origin(struct gn_links *l, gn_time origin);
 
-/* Return the counters of a queue. */
 struct gn_qdisc_counters gn_links_counters(const struct gn_links *l, uint32_t queue);
 
 /* Return a time that every frame spends at least in the shaper. */

@@ -8,9 +8,8 @@
 #ifndef GN_LIVE_SHAPER_USER_PATHS_H
 #define GN_LIVE_SHAPER_USER_PATHS_H
 
-#include "live/shaper/readback.h"
-#include "live/shaper/address_keys.h"
 #include "live/shaper/frame.h"
+#include "live/shaper/readback.h"
 
 struct gn_user_paths {
 	const struct gn_topology *t;	   /* borrowed, like @counters */

@@ -3,7 +3,6 @@
 
 #include <malloc.h>
 #include <sched.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -12,7 +11,6 @@
 #include "util/fd_passing.h"
 #include "util/priority.h"
 #include "util/privileges.h"
-#include "util/spawn.h"
 
 #define SHAPER_USER	UINT32_C(0x0ffdffff) /* the last ID of the range at GN_NODE_UID */
 #define CPUS_PER_WORKER 4

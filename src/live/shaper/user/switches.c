@@ -6,7 +6,6 @@
 
 #include "topo/ethernet.h"
 
-/* A link at a switch. */
 struct gn_switch_port {
 	uint32_t max_frame;  /* 0: the fast path does not use the link */
 	atomic_bool learned; /* the bridge has last seen the node's MAC address at this port */

@@ -3,29 +3,12 @@
  * A fast path through switches. If a frame reaches a switch from which another link of the userspace shaper
  * leads to its destination, the frame enters that link at once, with the same result as if the switch's
  * bridge had forwarded it. That saves half of the system calls in a star. All other frames go to the bridge.
- *
- * This header also defines which frames the userspace shaper forwards and which it leaves to the kernel.
  */
 #ifndef GN_LIVE_SHAPER_USER_SWITCHES_H
 #define GN_LIVE_SHAPER_USER_SWITCHES_H
 
-#include <stdatomic.h>
-
-#include "live/shaper/address_keys.h"
 #include "live/shaper/frame.h"
-#include "util/time.h"
-
-/* Which frames the userspace shaper forwards, and which it leaves to the kernel; see wire.h. */
-
-/* Values of gn_diversions.since for a direction whose frames the kernel still forwards by itself. */
-#define GN_BYPASSED  GN_NEVER
-#define GN_DIVERTING (GN_NEVER - 1) /* the shaper already reads the frames, but ignores them */
-
-/* The main process writes this structure, and the shaper reads it. */
-struct gn_diversions {
-	atomic_bool exposes_switches; /* every frame for a switch must cross the switch's bridge */
-	_Atomic gn_time since[];      /* by link direction: the time from which the shaper is responsible */
-};
+#include "live/shaper/user/diversions.h"
 
 struct gn_user_switches {
 	const struct gn_topology *t; /* borrowed, like @diversions */

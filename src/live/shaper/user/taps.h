@@ -6,8 +6,8 @@
 
 #include <pthread.h>
 
-#include "live/shaper/tap.h"
 #include "live/shaper/frame.h"
+#include "live/shaper/tap.h"
 
 struct gn_user_taps {
 	pthread_mutex_t lock; /* held while a record is written */
@@ -24,7 +24,6 @@ void gn_user_taps_remove(struct gn_user_taps *all, uint32_t id);
 
 /* Record that a frame enters its link, and number the frame. */
 void gn_user_taps_sent(struct gn_user_taps *all, struct gn_frame *f, gn_time t);
-/* Record that a frame reaches the end of its link. */
 void gn_user_taps_arrived(struct gn_user_taps *all, const struct gn_frame *f, gn_time t);
 
 #endif

@@ -3,7 +3,6 @@
 
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
 
 #include "live/shaper/user/process.h"
 #include "topo/check.h"
@@ -82,7 +81,6 @@ bool gn_user_shaper_bypasses(const struct gn_user_shaper *s, uint32_t direction)
 	return s->diversions->since[direction] == GN_BYPASSED && !s->base.t->links[direction / 2].blocked;
 }
 
-/* Mark a link direction for divert(). */
 static void mark(struct gn_user_shaper *s, uint32_t direction)
 {
 	if (gn_user_shaper_bypasses(s, direction))

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/user/wire.h"
 
-#include <inttypes.h>
 #include <linux/ethtool.h>
 #include <linux/if_ether.h>
 #include <linux/rtnetlink.h>

@@ -44,7 +44,6 @@ struct gn_wire {
 int gn_wire_open(struct gn_wire *w, const struct gn_topology *t, struct gn_err *err);
 void gn_wire_close(struct gn_wire *w);
 
-/* Return whether this kernel can create a bypass. */
 bool gn_wire_can_bypass(struct gn_wire *w);
 
 /* Create the veth pair from the wire to @outer, which is the interface at the end @link_end (2 * link + end)

@@ -10,6 +10,7 @@
 
 /* The command layer is not linked, because it contains main(). */
 #include "live/collector/collector.c"
+#include "live/collector/stats.c"
 #include "live/fidelity/delays.c"
 #include "live/fidelity/verdict.c"
 #include "live/collector/beliefs.c"

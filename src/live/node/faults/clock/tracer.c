@@ -4,9 +4,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <string.h>
 #include <sys/auxv.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
@@ -17,7 +15,6 @@
 #include "live/node/faults/clock/clock.h"
 #include "live/node/faults/intercept/interrupts.h"
 #include "topo/clock_disk.h"
-#include "util/alloc.h"
 #include "util/proc.h"
 #include "util/spawn.h"
 

@@ -7,6 +7,9 @@
  *
  * The tracer is a thread because Yama lets only ancestors trace. A process serves only one node, so the state
  * is per process.
+ *
+ * Every runtime reads the clock through the vDSO. A deadline is converted once; a later change of the clock
+ * does not move it. A node has either the tracer or preload.c, so no fault is applied twice.
  */
 #ifndef GN_LIVE_NODE_FAULTS_CLOCK_TRACER_H
 #define GN_LIVE_NODE_FAULTS_CLOCK_TRACER_H

@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/faults/clock/waits.h"
 
-#include <errno.h>
-#include <limits.h>
 #include <linux/futex.h>
-#include <string.h>
 #include <sys/auxv.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/uio.h>
 
 #include "live/node/faults/clock/clock.h"
-#include "util/util.h"
 
 #define SLACK	      INT64_C(50000) /* ns; Linux's default timer slack, within which a wait is left alone */
 #define UNKNOWN_CLOCK INT_MAX
@@ -133,7 +129,7 @@ unsigned short gn_timed_calls_filter(struct sock_filter code[GN_FILTER_EXTENSION
 	return n;
 }
 
-/* ---- memory ---- */
+/* ---- arguments ---- */
 
 static uint64_t argument(const struct gn_timed_call *c, unsigned position)
 {

@@ -3,7 +3,6 @@
 #ifndef GN_LIVE_NODE_FAULTS_CLOCK_WAITS_H
 #define GN_LIVE_NODE_FAULTS_CLOCK_WAITS_H
 
-#include "live/node/faults/intercept/settings.h"
 #include "live/node/faults/intercept/calls.h"
 
 struct gn_timed_call {

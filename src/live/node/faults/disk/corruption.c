@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The faults `flip-bit` and `truncate`. */
 #include <fcntl.h>
-#include <string.h>
 #include <sys/file.h>
 
-#include "live/node/faults/intercept/calls.h"
 #include "live/node/faults/disk/damage.h"
 #include "live/node/faults/disk/shadows.h"
+#include "live/node/faults/intercept/calls.h"
 #include "util/mount.h"
 #include "util/walk.h"
 

@@ -2,14 +2,12 @@
 #include "live/node/faults/disk/disk.h"
 
 #include <fcntl.h>
-#include <string.h>
-#include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/vfs.h>
 
-#include "live/node/faults/intercept/interrupts.h"
 #include "live/node/faults/disk/recorder.h"
+#include "live/node/faults/intercept/interrupts.h"
 #include "live/node/triggers.h"
 #include "store/gaps.h"
 #include "topo/clock_disk.h"
@@ -17,8 +15,8 @@
 #include "util/rand.h"
 
 #define RECHECK_INTERVAL (10 * GN_MSEC) /* a delayed call notices this soon that the fault has changed */
-#define PIPE_INTERVAL	 GN_MSEC	/* between looks at the empty pipe of a splice */
-#define PIPE_PATIENCE	 GN_SEC		/* a waiting call takes no signals */
+#define PIPE_INTERVAL	 GN_MSEC	/* between polls of the empty pipe of a splice */
+#define PIPE_TIMEOUT	 GN_SEC		/* a waiting call takes no signals */
 #define RESTART_TIME	 GN_SEC		/* within which an interrupted call is expected to be repeated */
 
 struct listener {
@@ -176,7 +174,7 @@ static void queue_growth(struct request *q, gn_time now)
 	if (bytes > (int64_t)q->queued) {
 		q->due = queue_write(q->listener->log.settings, (uint64_t)bytes - q->queued, q->rate_bps);
 		q->queued = (uint64_t)bytes;
-	} else if (now < q->arrived + PIPE_PATIENCE && gn_call_awaits_pipe(&q->call)) {
+	} else if (now < q->arrived + PIPE_TIMEOUT && gn_call_awaits_pipe(&q->call)) {
 		q->due = now + PIPE_INTERVAL;
 	}
 }

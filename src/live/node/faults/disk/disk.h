@@ -7,8 +7,8 @@
 #ifndef GN_LIVE_NODE_FAULTS_DISK_DISK_H
 #define GN_LIVE_NODE_FAULTS_DISK_DISK_H
 
-#include "live/node/faults/intercept/calls.h"
 #include "live/node/faults/disk/undo_log.h"
+#include "live/node/faults/intercept/calls.h"
 #include "util/loop.h"
 
 /* Answer the calls that arrive on @listener from @loop, until the filter's last process has exited. The

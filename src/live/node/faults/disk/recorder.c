@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* A change that cannot be recorded is made durable instead, because a program may rely on its order. */
+/* Turns stopped calls into records of the undo log. A change that cannot be recorded is made durable instead,
+ * because a program may rely on its order. */
 #include "live/node/faults/disk/recorder.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 
 #include "live/node/faults/disk/damage.h"
 #include "live/node/faults/disk/failing_calls.h"
 #include "live/node/faults/disk/shadows.h"
-#include "util/text.h"
 
 #define DELETION_MAX (UINT64_C(64) << 20) /* bytes of a removed file or a truncated end that are saved */
 

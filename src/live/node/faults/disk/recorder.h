@@ -3,8 +3,8 @@
 #ifndef GN_LIVE_NODE_FAULTS_DISK_RECORDER_H
 #define GN_LIVE_NODE_FAULTS_DISK_RECORDER_H
 
-#include "live/node/faults/intercept/calls.h"
 #include "live/node/faults/disk/undo_log.h"
+#include "live/node/faults/intercept/calls.h"
 
 /* Call this just before @c continues. Return: 0; or a negative errno, with a message in @err if the log has
  * failed, and without one if the calling process cannot be inspected. */

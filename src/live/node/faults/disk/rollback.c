@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The data of each file is rolled back by itself. The changes of names are lost from the latest backward, as
- * in a journal, so the state is also right if the rollback has to end early.
+ * Applies the undo log at a power loss. The data of each file is rolled back by itself. The changes of names
+ * are lost from the latest backward, as in a journal, so the state is also right if the rollback has to end
+ * early.
  */
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <string.h>
 
-#include "live/node/faults/intercept/calls.h"
 #include "live/node/faults/disk/damage.h"
 #include "live/node/faults/disk/shadows.h"
+#include "live/node/faults/intercept/calls.h"
 #include "util/mount.h"
 #include "util/save.h"
 

@@ -2,7 +2,6 @@
 #include "live/node/faults/disk/shadows.h"
 
 #include <fcntl.h>
-#include <string.h>
 
 enum { SECTOR = 512, PAGE = 4096, CHUNK = 1 << 16 };
 

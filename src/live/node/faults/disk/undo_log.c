@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The file has two areas. When the current one has grown, the records that still matter are copied to the
- * other. The end of the log is one number in the settings, which also selects the area, so a writer may be
- * killed at any time.
+ * Writes, loads and interprets the undo log. The file has two areas. When the current one has grown, the
+ * records that still matter are copied to the other. The end of the log is one number in the settings, which
+ * also selects the area, so a writer may be killed at any time.
  */
 #include "live/node/faults/disk/undo_log.h"
 
-#include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/sysmacros.h>

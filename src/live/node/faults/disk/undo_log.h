@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The undo log of a node: what its processes have done to files, with the data that they overwrote. Every
- * change also reaches the real file at once, and only a power loss uses the log. The log is a file
- * beside the node's settings, so that it outlives the supervisors, which all append to it.
+ * change also reaches the real file at once, and only a power loss uses the log, so reads and mappings stay
+ * native and no FUSE mount is needed. The log is a file beside the node's settings, so that it outlives the
+ * supervisors, which all append to it.
  *
  * A call is recorded before it runs, so a record does not prove that the call succeeded. A sync counts from
  * its start, which keeps more data than necessary but never less.

@@ -5,8 +5,6 @@
 #include <linux/aio_abi.h>
 #include <linux/fs.h>
 #include <poll.h>
-#include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>

@@ -10,8 +10,8 @@
 #include <limits.h>
 #include <sys/stat.h>
 
-#include "live/node/faults/intercept/settings.h"
 #include "live/node/faults/intercept/seccomp.h"
+#include "live/node/faults/intercept/settings.h"
 #include "util/err.h"
 
 enum gn_call_kind {

@@ -10,7 +10,6 @@
 
 #include "live/node/faults/intercept/sync_log.h"
 #include "topo/disk_access.h"
-#include "util/time.h"
 
 /* During a run, this directory in the result has a subdirectory with these entries for each prepared node. No
  * node name starts with a dot. */

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* The state of an emulated network, the changes that its shaper carries out, and what the parts of a network
- * on different machines need from each other. */
+/* Operations on a network that has been built, most of which are passed on to its shaper. */
 #include "live/net/state.h"
 
 #include <string.h>
 
 #include "live/net/daemons/ovs.h"
 #include "live/net/tree_watch.h"
-#include "topo/ethernet.h"
 
 struct gn_network *gn_network_new(const struct gn_topology *t)
 {
@@ -64,7 +62,6 @@ gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase p
 
 /* ---- operations of the shaper; that of a coordinator has no links, and lacks those that change them ---- */
 
-/* Check the settings of the queues that the link directions use. */
 static int check_queues(const struct gn_shapes *s, const uint32_t *directions, uint32_t n, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) uint32_t *queues = gn_shapes_queues_of(s->t, directions, n, &n);
