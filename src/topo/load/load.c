@@ -8,7 +8,7 @@
 #include "proto/proto.h"
 #include "topo/load/load.h"
 #include "topo/ethernet/planning.h"
-#include "topo/experiment/experiment.h"
+#include "topo/evaluation/evaluation.h"
 #include "topo/gossip/gossip.h"
 #include "topo/layout/layout.h"
 #include "topo/programs/programs.h"
@@ -122,54 +122,76 @@ static void plan_top(struct gn_planning *p)
 	p->t.name = raw->name.text ? gn_arena_copy(&p->arena, raw->name.text, strlen(raw->name.text)) : "";
 }
 
-/* Run the planning steps. The steps after the initial checks run only while there are no errors. */
+/* When a step runs. Only the steps marked ALWAYS run after an error, so that one load reports many errors. */
+enum {
+	ALWAYS = 0,
+	LINKED = 1 << 0,       /* in a topology with links */
+	IDEAL = 1 << 1,	       /* in one without */
+	NETWORK_ONLY = 1 << 2, /* in one with links, for gn_load_options.network_only */
+};
+
+static const struct step {
+	int (*run)(struct gn_planning *p);
+	unsigned when;
+} steps[] = {
+	{ gn_planning_nodes, ALWAYS },
+	{ gn_planning_sidecars, ALWAYS },
+	{ gn_planning_nets, ALWAYS },
+	{ gn_planning_net_addresses, ALWAYS },
+	{ gn_planning_links, ALWAYS },
+	{ gn_planning_regions, ALWAYS },
+	{ gn_planning_net_links, ALWAYS },
+	{ gn_planning_region_links, ALWAYS },
+	{ gn_planning_class_links, ALWAYS },
+	{ gn_planning_lan_kind, ALWAYS },
+	{ gn_planning_states, ALWAYS },
+	{ gn_planning_lifecycle, ALWAYS },
+	{ gn_planning_access, ALWAYS },
+	{ gn_planning_network, ALWAYS },
+	{ gn_planning_members, ALWAYS },
+	{ gn_planning_gossip, ALWAYS },
+	{ gn_planning_events, ALWAYS },
+	{ gn_planning_streams, ALWAYS },
+	{ gn_planning_clients, ALWAYS },
+	{ gn_planning_schedule, ALWAYS },
+	{ gn_planning_hunt, ALWAYS },
+	{ gn_planning_port_entries, ALWAYS },
+	{ gn_planning_naming, IDEAL },
+	{ gn_planning_ports, LINKED | NETWORK_ONLY },
+	{ gn_planning_lans, LINKED | NETWORK_ONLY },
+	{ gn_planning_addresses, LINKED | NETWORK_ONLY },
+	{ gn_planning_overlay, LINKED | IDEAL },
+	{ gn_planning_origins, LINKED | IDEAL },
+	{ gn_planning_prepare, LINKED | IDEAL },
+	{ gn_planning_routes, LINKED | NETWORK_ONLY },
+	{ gn_planning_ethernet, LINKED | NETWORK_ONLY },
+	{ gn_planning_naming, LINKED | NETWORK_ONLY },
+	{ gn_planning_configured, LINKED | IDEAL },
+	{ gn_planning_capture, LINKED | IDEAL | NETWORK_ONLY },
+	{ gn_planning_checks, LINKED | IDEAL },
+	{ gn_planning_pairs, LINKED },
+	{ gn_planning_variables, LINKED },
+	{ gn_planning_power, LINKED },
+	{ gn_planning_client_addresses, LINKED },
+	{ gn_planning_debuggers, LINKED },
+};
+
+static bool applies(const struct gn_planning *p, const struct step *s)
+{
+	if (p->options->network_only)
+		return !p->t.ideal && s->when & NETWORK_ONLY;
+	return s->when & (p->t.ideal ? IDEAL : LINKED);
+}
+
 static int run_steps(struct gn_planning *p)
 {
-	static int (*const checks[])(struct gn_planning *) = {
-		gn_planning_nodes,	   gn_planning_sidecars,     gn_planning_nets,
-		gn_planning_net_addresses, gn_planning_links,	     gn_planning_regions,
-		gn_planning_net_links,	   gn_planning_region_links, gn_planning_class_links,
-		gn_planning_lan_kind,	   gn_planning_states,	     gn_planning_lifecycle,
-		gn_planning_access,	   gn_planning_network,	     gn_planning_members,
-		gn_planning_gossip,	   gn_planning_events,	     gn_planning_streams,
-		gn_planning_clients,	   gn_planning_schedule,     gn_planning_hunt,
-		gn_planning_port_entries,
-	};
-	static int (*const real[])(struct gn_planning *) = {
-		gn_planning_ports,     gn_planning_lans,
-		gn_planning_addresses, gn_planning_overlay,
-		gn_planning_origins,   gn_planning_prepare,
-		gn_planning_routes,    gn_planning_ethernet,
-		gn_planning_naming,    gn_planning_configured,
-		gn_planning_capture,   gn_planning_checks,
-		gn_planning_pairs,     gn_planning_variables,
-		gn_planning_power,     gn_planning_client_addresses,
-		gn_planning_debuggers,
-	};
-	static int (*const ideal[])(struct gn_planning *) = {
-		gn_planning_naming,	gn_planning_overlay, gn_planning_origins, gn_planning_prepare,
-		gn_planning_configured, gn_planning_capture, gn_planning_checks,
-	};
-	/* Steps for options->network_only. An ideal network needs none of them. */
-	static int (*const network[])(struct gn_planning *) = {
-		gn_planning_ports,    gn_planning_lans,	  gn_planning_addresses, gn_planning_routes,
-		gn_planning_ethernet, gn_planning_naming, gn_planning_capture,
-	};
 	int r = 0;
 
 	plan_top(p);
 	gn_planning_usage(p);
-	for (size_t i = 0; !r && i < GN_ARRAY_LEN(checks); i++)
-		r = checks[i](p);
-	int (*const *steps)(struct gn_planning *) = p->t.ideal ? ideal : real;
-	size_t n = p->t.ideal ? GN_ARRAY_LEN(ideal) : GN_ARRAY_LEN(real);
-
-	if (p->options->network_only) {
-		steps = network;
-		n = p->t.ideal ? 0 : GN_ARRAY_LEN(network);
-	}
-	for (size_t i = 0; !r && i < n && !gn_diag_has_errors(p->diag); i++)
-		r = steps[i](p);
+	for (const struct step *s = steps; !r && s < steps + GN_ARRAY_LEN(steps); s++)
+		if (s->when == ALWAYS || (applies(p, s) && !gn_diag_has_errors(p->diag)))
+			r = s->run(p);
 	return r;
 }
 

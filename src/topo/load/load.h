@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "topo/experiment/capture.h"
+#include "topo/evaluation/capture.h"
 #include "topo/plan/options.h"
 #include "topo/schedule/actions.h"
 

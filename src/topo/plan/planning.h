@@ -3,7 +3,7 @@
  * The state of the planner, and the functions that its steps share.
  *
  * The planner computes a struct gn_topology from a decoded topology file. Each subject directory of src/topo
- * declares its steps, and run_steps() in load/load.c defines their order. A step adds input errors to
+ * declares its steps, and the table in load/load.c defines their order. A step adds input errors to
  * @p->diag and returns 0, -ENOMEM, or -E2BIG if a size limit is exceeded.
  */
 #ifndef GN_TOPO_PLAN_PLANNING_H

@@ -3,8 +3,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "topo/experiment/capture.h"
-#include "topo/experiment/experiment.h"
+#include "topo/evaluation/capture.h"
+#include "topo/evaluation/evaluation.h"
 #include "topo/networks.h"
 #include "topo/packet_filter.h"
 

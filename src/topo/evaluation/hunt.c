@@ -5,7 +5,7 @@
 
 #include "config/hunt_keys.h"
 #include "config/selector_keys.h"
-#include "topo/experiment/experiment.h"
+#include "topo/evaluation/evaluation.h"
 #include "topo/hunt.h"
 
 /* Return the mask of the keywords in the list @name. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The planning steps for what a run records and judges; see plan/planning.h. */
-#ifndef GN_TOPO_EXPERIMENT_EXPERIMENT_H
-#define GN_TOPO_EXPERIMENT_EXPERIMENT_H
+/* The planning steps for how a run is evaluated: resource usage, captures, checks and hunts; see
+ * plan/planning.h. */
+#ifndef GN_TOPO_EVALUATION_EVALUATION_H
+#define GN_TOPO_EVALUATION_EVALUATION_H
 
 #include "topo/plan/planning.h"
 

@@ -6,7 +6,7 @@
 #include "config/check_keys.h"
 #include "topo/check.h"
 #include "topo/client.h"
-#include "topo/experiment/experiment.h"
+#include "topo/evaluation/evaluation.h"
 #include "topo/states.h"
 
 enum { CHECKS_MAX = 1000 };

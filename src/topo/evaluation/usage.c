@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "config/scalar.h"
-#include "topo/experiment/experiment.h"
+#include "topo/evaluation/evaluation.h"
 #include "topo/usage.h"
 
 #define INTERVAL_MIN (100 * GN_MSEC)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans a packet capture that starts during a run. */
-#ifndef GN_TOPO_EXPERIMENT_CAPTURE_H
-#define GN_TOPO_EXPERIMENT_CAPTURE_H
+#ifndef GN_TOPO_EVALUATION_CAPTURE_H
+#define GN_TOPO_EVALUATION_CAPTURE_H
 
 #include "topo/topology.h"
 #include "util/arena.h"
