@@ -14,25 +14,12 @@
 
 static const char *const eventuals[] = { "informed", "agreed", "served", "ready", NULL }; /* as in enum gn_eventual */
 
-/* X(choice of the key `kind`, phrase, finding, metric, prerequisite, title if the bound is 0) */
-#define ANOMALIES(X) \
-	X("not_linearizable", "non-linearizable keys", "not-linearizable", "nonlinearizable_keys", REGISTER, "every key is linearizable") \
-	X("missed_own_write", "missed own writes", "missed-own-write", "missed_own_writes", REGISTER, "no client misses its own write") \
-	X("nonmonotonic_read", "non-monotonic reads", "nonmonotonic-read", "nonmonotonic_reads", REGISTER, "no read goes back in time") \
-	X("stale_read", "stale reads", "stale-read", "stale_reads", MODEL, "no read is stale") \
-	X("invented", "invented values", "invented-value", "invented_values", MODEL, "no value is invented") \
-	X("refused_but_applied", "applied refused writes", "refused-but-applied", "refused_but_applied", MODEL, "no refused write is applied") \
-	X("lost", "lost writes", "lost-writes", "lost_writes", VERIFY, NULL) \
-	X("revoked", "revoked values", "revoked-value", "revoked_values", SET, "no value that was read is lost") \
-	X("duplicated", "duplicated values", "duplicated-value", "duplicated_values", SET, "no value is duplicated") \
-	X("flicker", "flickering values", "flicker", "flickering_values", SET, "no value disappears and returns") \
-	X("diverged", "diverged keys", "divergence", "diverged_keys", REPLICAS, "no key diverges")
-#define ANOMALY_NAME(name, ...) name,
-#define ANOMALY_CHECK(name, phrase, finding, metric, needs, if_zero) \
-	{ GN_CLAIM_BOUND, "client", phrase, finding, metric, GN_WITH_##needs, if_zero },
+#define ANOMALY_NAME(id, property, anomaly, ...) anomaly,
+#define ANOMALY_CHECK(id, property, anomaly, metric_id, prerequisite, title, check, ...) \
+	{ GN_CLAIM_BOUND, "client", title, .metric = GN_METRIC_##metric_id, .needs = GN_WITH_##prerequisite, GN_UNPACK(check) },
 
-static const char *const anomalies[] = { ANOMALIES(ANOMALY_NAME) NULL };
-const struct gn_check_kind gn_anomaly_checks[] = { ANOMALIES(ANOMALY_CHECK) };
+static const char *const anomalies[] = { GN_ANOMALIES(ANOMALY_NAME, ANOMALY_NAME) NULL };
+const struct gn_check_kind gn_anomaly_checks[] = { GN_ANOMALIES(ANOMALY_CHECK, ANOMALY_CHECK) };
 
 static const struct gn_key keys[] = {
 	{ "reaches", "target node that must answer a ping from the checked node", GN_TYPE_NAME, .synonyms = "ping to",
@@ -52,43 +39,43 @@ static const struct gn_key keys[] = {
 	  .synonyms = "other_vlan",
 	  CLAIM(DIFFERENT_VLAN, "node", "is in another VLAN than", "vlan") },
 	{ "max_outage", "upper bound on the longest outage of a client", GN_TYPE_DURATION, .max = DAY, .synonyms = "outage",
-	  CLAIM(BOUND, "client", "longest outage", "outage", "outage_ns", GN_WITH_CLIENT) },
+	  CLAIM(BOUND, "client", "longest outage", "outage", GN_METRIC_OUTAGE, GN_WITH_CLIENT) },
 	{ "max_downtime", "upper bound on the sum of the outages of a client", GN_TYPE_DURATION, .max = DAY, .synonyms = "downtime",
-	  CLAIM(BOUND, "client", "downtime", "downtime", "downtime_ns", GN_WITH_CLIENT) },
+	  CLAIM(BOUND, "client", "downtime", "downtime", GN_METRIC_DOWNTIME, GN_WITH_CLIENT) },
 	{ "max_error_rate", "upper bound on the percentage of a client's requests that fail", GN_TYPE_PERCENT,
 	  .max = 1000000, .synonyms = "error_rate errors max_errors",
-	  CLAIM(BOUND, "client", "error rate", "error-rate", "error_rate", GN_WITH_CLIENT) },
+	  CLAIM(BOUND, "client", "error rate", "error-rate", GN_METRIC_ERROR_RATE, GN_WITH_CLIENT) },
 	{ "max_latency", "upper bound on a percentile of the latency of a client's requests", GN_TYPE_DURATION,
 	  .max = DAY, .synonyms = "latency p99 max_p99",
-	  CLAIM(BOUND, "client percentile", "latency p", "latency", "latency_p99_ns", GN_WITH_CLIENT) },
+	  CLAIM(BOUND, "client percentile", "latency p", "latency", GN_METRIC_P99, GN_WITH_CLIENT) },
 	{ "max_lost_writes", "upper bound on the number of acknowledged writes that are lost", GN_TYPE_UINT,
 	  .max = UINT32_MAX, .synonyms = "lost lost_writes",
-	  CLAIM(BOUND, "client", "lost writes", "lost-writes", "lost_writes", GN_WITH_VERIFY) },
+	  CLAIM(BOUND, "client", "lost writes", "lost-writes", GN_METRIC_LOST_WRITES, GN_WITH_VERIFY) },
 	{ "linearizable", "each register must behave like a single copy", GN_TYPE_BOOL, .synonyms = "linearizability linearisable",
-	  CLAIM(BOUND, "client", NULL, "not-linearizable", "nonlinearizable_keys", GN_WITH_REGISTER, "linearizable") },
+	  CLAIM(BOUND, "client", NULL, "not-linearizable", GN_METRIC_NONLINEARIZABLE, GN_WITH_REGISTER, "linearizable") },
 	{ "read_your_writes", "each client must see its own acknowledged writes to a register", GN_TYPE_BOOL,
 	  .synonyms = "read_my_writes read_own_writes",
-	  CLAIM(BOUND, "client", NULL, "missed-own-write", "missed_own_writes", GN_WITH_REGISTER, "clients read their own writes") },
+	  CLAIM(BOUND, "client", NULL, "missed-own-write", GN_METRIC_MISSED_OWN_WRITES, GN_WITH_REGISTER, "clients read their own writes") },
 	{ "monotonic_reads", "no client may read an older value of a register than before", GN_TYPE_BOOL, .synonyms = "monotonic",
-	  CLAIM(BOUND, "client", NULL, "nonmonotonic-read", "nonmonotonic_reads", GN_WITH_REGISTER, "reads are monotonic") },
+	  CLAIM(BOUND, "client", NULL, "nonmonotonic-read", GN_METRIC_NONMONOTONIC, GN_WITH_REGISTER, "reads are monotonic") },
 	{ "converged", "all replicas must hold the same data at the end", GN_TYPE_BOOL, .synonyms = "converge convergence",
-	  CLAIM(BOUND, "client", NULL, "divergence", "diverged_keys", GN_WITH_REPLICAS, "the replicas converge") },
+	  CLAIM(BOUND, "client", NULL, "divergence", GN_METRIC_DIVERGED, GN_WITH_REPLICAS, "the replicas converge") },
 	{ "max_staleness", "upper bound on how long the result of a read has been out of date", GN_TYPE_DURATION, .max = DAY,
 	  .synonyms = "staleness stale",
-	  CLAIM(BOUND, "client", "staleness", "staleness", "staleness_ns", GN_WITH_MODEL) },
+	  CLAIM(BOUND, "client", "staleness", "staleness", GN_METRIC_STALENESS, GN_WITH_MODEL) },
 	{ "max_anomalies", "upper bound on the number of stale reads, wrong values and other anomalies", GN_TYPE_UINT,
 	  .max = UINT32_MAX, .synonyms = "anomalies max_stale_reads max_duplicates",
-	  CLAIM(BOUND, "client kind", "anomalies", "anomaly", "anomalies", GN_WITH_MODEL, "no anomaly occurs") },
+	  CLAIM(BOUND, "client kind", "anomalies", "anomaly", GN_METRIC_ANOMALIES, GN_WITH_MODEL, "no anomaly occurs") },
 	{ "agree_within", "upper bound on the time until the states of the nodes agree after each fault", GN_TYPE_DURATION,
 	  .max = DAY, .synonyms = "agree agreement max_agreement",
-	  CLAIM(BOUND, "state", "time to agree", "slow-agreement", "agreement_ns", GN_WITH_STATE) },
+	  CLAIM(BOUND, "state", "time to agree", "slow-agreement", GN_METRIC_AGREEMENT, GN_WITH_STATE) },
 	{ "max_needless_elections", "upper bound on how often a leader with an undisturbed majority is deposed", GN_TYPE_UINT,
 	  .max = UINT32_MAX, .synonyms = "elections max_elections needless_elections",
-	  CLAIM(BOUND, "state", "needless elections", "needless-election", "needless_elections", GN_WITH_LEADER,
+	  CLAIM(BOUND, "state", "needless elections", "needless-election", GN_METRIC_NEEDLESS_ELECTIONS, GN_WITH_LEADER,
 		"no leader is deposed needlessly") },
 	{ "max_split_brain", "upper bound on the longest time in which too many nodes report the leader role", GN_TYPE_DURATION,
 	  .max = DAY, .synonyms = "split_brain two_leaders",
-	  CLAIM(BOUND, "state", "split brain", "split-brain", "split_brain_ns", GN_WITH_STATE) },
+	  CLAIM(BOUND, "state", "split brain", "split-brain", GN_METRIC_SPLIT_BRAIN, GN_WITH_STATE) },
 	{ "eventually", "what must hold at the end: informed (every event reaches every live node), agreed (all members "
 	  "agree), served (the clients' requests succeed) or ready (every program is ready, or has exited if it should); "
 	  "the only check that a simulation evaluates", GN_TYPE_CHOICE,

@@ -4,7 +4,9 @@
 #ifndef GN_CONFIG_CHECK_KEYS_H
 #define GN_CONFIG_CHECK_KEYS_H
 
+#include "config/consistency.h"
 #include "config/keys.h"
+#include "config/metric_id.h"
 
 /* How a check is evaluated. */
 enum gn_claim {
@@ -23,13 +25,13 @@ enum gn_prerequisite {
 	GN_WITH_EVENTS,
 	GN_WITH_MEMBERSHIP, /* the members run a membership protocol */
 	GN_WITH_CLIENT,
-	GN_WITH_VERIFY, /* a client that reads its writes back, or has the model `set` */
-	GN_WITH_MODEL,	/* a client with any model */
-	GN_WITH_REGISTER,
-	GN_WITH_SET,
+	GN_WITH_VERIFY,	  /* a client that reads its writes back, or whose model accumulates them */
+	GN_WITH_MODEL,	  /* a client with any model */
 	GN_WITH_REPLICAS, /* a history whose final reads go to several replicas */
 	GN_WITH_STATE,
 	GN_WITH_LEADER, /* a state that may be a role with a single leader */
+#define GN_WITH(id, ...) GN_WITH_##id,
+	GN_MODELS(GN_WITH) /* a client with that model; GN_WITH_REGISTER is the first */
 };
 
 /* What an assertion key, such as `reaches` or `max_outage`, means. */
@@ -39,13 +41,13 @@ struct gn_check_kind {
 	const char *phrase;  /* for the default title; NULL for a bound of 0 that is written as `true` */
 	const char *finding; /* the name of a hunt's finding */
 	/* For GN_CLAIM_BOUND: */
-	const char *metric; /* its key in metrics/metrics.c */
+	enum gn_metric_id metric;
 	enum gn_prerequisite needs;
 	const char *if_zero; /* the default title if the bound is 0, or NULL */
 };
 
 /* What `max_anomalies` means with each choice of the key `kind`. */
-extern const struct gn_check_kind gn_anomaly_checks[];
+extern const struct gn_check_kind gn_anomaly_checks[GN_N_GUARANTEES];
 
 enum { GN_CHECK_KINDS_MAX = 24 };
 

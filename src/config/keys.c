@@ -684,10 +684,8 @@ static const struct gn_key command_ready_keys[] = {
 };
 static const struct gn_schema command_ready_schema = GN_SCHEMA("ready", command_ready_keys, gn_raw_ready, "{port: 8080}");
 
-#define UNPACK(...) __VA_ARGS__
-#define RESCAN(...) __VA_ARGS__ /* cppcheck expands UNPACK only within the argument of a macro */
 #define VERB_KEY(constant, name, key, ...) \
-	{ name, RESCAN(UNPACK key), .offset = offsetof(struct gn_raw_action, verb[GN_ACTION_##constant]) },
+	{ name, GN_UNPACK(key), .offset = offsetof(struct gn_raw_action, verb[GN_ACTION_##constant]) },
 
 static const char *const disk_modes[] = { "normal", "full", "slow", "read-errors", "write-errors", "sync-errors", NULL };
 static const char *const data_losses[] = { "nothing", "writes", "sectors", "metadata", NULL };

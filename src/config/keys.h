@@ -10,6 +10,11 @@
 #include "config/yaml.h"
 #include "gossipnet/protocol.h"
 
+/* Remove the parentheses from a column of a table such as GN_VERBS. cppcheck needs the rescan. */
+#define GN_UNPACK(column) GN_RESCAN(GN_ITEMS column)
+#define GN_ITEMS(...)	  __VA_ARGS__
+#define GN_RESCAN(...)	  __VA_ARGS__
+
 enum gn_type {
 	GN_TYPE_NAME,	   /* a new name: ASCII letters, digits, "-", "_" and "." */
 	GN_TYPE_TITLE,	   /* the name of a topology or a study, which may have letters of any script */

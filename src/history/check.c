@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "history/checker.h"
 
-const struct gn_guarantee_info gn_guarantees[GN_N_GUARANTEES] = {
-#define X(id, name, anomaly, registers, sets) { name, anomaly, { registers, sets } },
-	GN_GUARANTEES(X)
-#undef X
+static void (*const checkers[])(struct gn_checker *c) = {
+	[GN_HISTORY_REGISTER] = gn_check_registers,
+	[GN_HISTORY_SET] = gn_check_set,
 };
+_Static_assert(GN_ARRAY_LEN(checkers) == GN_N_MODELS, "each model needs a checker");
 
 /* Return why no property of @h can hold, or NULL. */
 static const char *lack_of_evidence(const struct gn_history *h)
@@ -65,10 +65,7 @@ void gn_history_check(const struct gn_history *h, uint64_t budget, struct gn_fin
 
 	*ret = (struct gn_findings){ 0 };
 	survey_final_reads(&c);
-	if (h->model == GN_HISTORY_SET)
-		gn_check_set(&c);
-	else
-		gn_check_registers(&c);
+	checkers[h->model](&c);
 	choose_examples(h, ret);
 	for (size_t p = 0; p < GN_N_GUARANTEES; p++) {
 		struct gn_finding *of = &ret->of[p];
@@ -76,7 +73,7 @@ void gn_history_check(const struct gn_history *h, uint64_t budget, struct gn_fin
 		if (of->count) {
 			of->outcome = GN_FINDING_VIOLATED;
 			of->text = gn_anomaly_text(h, ret, &ret->anomalies[of->example]);
-		} else if (gn_guarantees[p].applies[h->model]) {
+		} else if (gn_guarantee_applies(p, h->model)) {
 			of->text = gn_strdup(lack ?: c.doubts[p]);
 			of->outcome = of->text ? GN_FINDING_UNJUDGED : GN_FINDING_HOLDS;
 		}

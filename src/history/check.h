@@ -8,33 +8,6 @@
 
 #include "history/history.h"
 
-/* X(identifier, name of the property, name of its anomaly, applies to registers, applies to sets). The
- * comments say what one anomaly is. */
-#define GN_GUARANTEES(X)                                                                              \
-	X(LINEARIZABLE, "linearizable", "not_linearizable", true, false)	      /* a key */     \
-	X(READ_YOUR_WRITES, "read_your_writes", "missed_own_write", true, false)      /* a read */    \
-	X(MONOTONIC_READS, "monotonic_reads", "nonmonotonic_read", true, false)	      /* a read */    \
-	X(NO_STALE_READS, "no_stale_reads", "stale_read", true, true)		      /* a read */    \
-	X(NO_INVENTED, "no_invented_values", "invented", true, true)		      /* a value */   \
-	X(NO_REFUSED, "no_refused_writes_applied", "refused_but_applied", true, true) /* a value */   \
-	X(NO_LOST, "no_lost_writes", "lost", false, true)	     /* an acknowledged value */      \
-	X(NO_REVOKED, "no_revoked_values", "revoked", false, true)   /* a value that was only read */ \
-	X(NO_DUPLICATES, "no_duplicates", "duplicated", false, true) /* a value */                    \
-	X(NO_FLICKER, "no_flicker", "flicker", false, true)	     /* a value at one replica */     \
-	X(CONVERGED, "converged", "diverged", true, true)	     /* a key, or the set */
-
-enum gn_guarantee {
-#define X(id, ...) GN_GUARANTEE_##id,
-	GN_GUARANTEES(X)
-#undef X
-		GN_N_GUARANTEES
-};
-
-extern const struct gn_guarantee_info {
-	const char *name, *anomaly;
-	bool applies[2]; /* by enum gn_history_model */
-} gn_guarantees[GN_N_GUARANTEES];
-
 struct gn_anomaly {
 	int64_t staleness;  /* of a stale read: how long it had certainly been out of date when it began */
 	uint32_t op;	    /* the index in h->ops of the read that shows it; for a lost value, of the add */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What the checkers of both models share. Operations are named by their index in h->ops. */
+/* What the checkers of all models share. Operations are named by their index in h->ops. */
 #ifndef GN_HISTORY_CHECKER_H
 #define GN_HISTORY_CHECKER_H
 

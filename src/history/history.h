@@ -7,12 +7,8 @@
 #ifndef GN_HISTORY_HISTORY_H
 #define GN_HISTORY_HISTORY_H
 
+#include "config/consistency.h"
 #include "util/util.h"
-
-enum gn_history_model { GN_HISTORY_REGISTER, GN_HISTORY_SET };
-
-/* A register has all functions but GN_OP_ADD. A set has GN_OP_READ and GN_OP_ADD. */
-enum gn_op_function { GN_OP_READ, GN_OP_WRITE, GN_OP_CAS, GN_OP_APPEND, GN_OP_ADD };
 
 enum gn_op_outcome {
 	GN_OP_OK,

@@ -169,8 +169,8 @@ static uint32_t find_writer(const struct gn_topology *t)
 	for (uint32_t i = 0; i < t->n_clients; i++) {
 		const struct gn_operation_plan *operations = t->clients[i].workload.operations;
 
-		if (t->clients[i].verify.exchange.kind || operations[GN_WORKLOAD_WRITE].weight ||
-		    operations[GN_WORKLOAD_ADD].weight)
+		if (t->clients[i].verify.exchange.kind || operations[GN_OP_WRITE].weight ||
+		    operations[GN_OP_ADD].weight)
 			return i;
 	}
 	return GN_NONE;

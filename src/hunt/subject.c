@@ -98,7 +98,7 @@ uint32_t gn_find_eventual(const struct gn_topology *t, enum gn_eventual what)
 static bool bounds(const struct gn_topology *t, enum gn_metric_id metric)
 {
 	for (uint32_t i = 0; i < t->n_checks; i++)
-		if (t->checks[i].kind->metric && gn_metric_find(t->checks[i].kind->metric) == metric)
+		if (t->checks[i].kind->claim == GN_CLAIM_BOUND && t->checks[i].kind->metric == metric)
 			return true;
 	return false;
 }
@@ -270,7 +270,7 @@ int gn_trial_load(const struct gn_subject *s, const struct gn_trial *trial, stru
 
 static struct gn_property property_of(const struct gn_check *c)
 {
-	const struct gn_metric *m = c->kind->metric ? &gn_metrics[gn_metric_find(c->kind->metric)] : NULL;
+	const struct gn_metric *m = c->kind->claim == GN_CLAIM_BOUND ? &gn_metrics[c->kind->metric] : NULL;
 	const char *counts = m && m->unit == GN_IN_COUNT && c->kind->phrase ? m->title : NULL;
 
 	if (c->kind->claim == GN_CLAIM_EVENTUALLY)

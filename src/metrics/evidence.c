@@ -791,14 +791,14 @@ static bool limits_timing(const struct gn_check *c)
 {
 	if (c->kind->claim != GN_CLAIM_BOUND)
 		return false;
-	return gn_metrics[gn_metric_find(c->kind->metric)].unit != GN_IN_COUNT;
+	return gn_metrics[c->kind->metric].unit != GN_IN_COUNT;
 }
 
 bool gn_check_forbids_wrong_data(const struct gn_check *c)
 {
 	if (c->kind->claim != GN_CLAIM_BOUND)
 		return false;
-	const struct gn_metric *m = &gn_metrics[gn_metric_find(c->kind->metric)];
+	const struct gn_metric *m = &gn_metrics[c->kind->metric];
 
 	return m->grave || (m->of_history && !c->bound && m->needs != GN_WITH_REPLICAS);
 }

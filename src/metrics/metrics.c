@@ -108,13 +108,10 @@ enum { ALL = STUDY | COMPARE | GATE | HUNT };
 #define QUANTILE(q, uses) \
 	METRIC(T##q, "T" #q, "T" #q, NS, EVENTS, uses, "t" #q, SPREAD, .stage = GN_T##q, .needs = GN_WITH_EVENTS, \
 	       .worst = "t" #q " of the slowest event")
-#define OF_HISTORY(id, key, title, unit, uses, option, table, model, flag, ...) \
-	METRIC(id, key, title, unit, SERVICE, uses, option, table, .of_history = true, .needs = GN_WITH_##model, \
-	       .expected_if = flag, __VA_ARGS__)
-#define VIOLATIONS(id, key, title, option, table, model, flag, property, ...) \
-	OF_HISTORY(id, key, title, COUNT, ALL, option, table, model, flag, \
-		   .sql = "SELECT sum(count), max(doubt), NULL, max(" WITNESS ")" OF_PROPERTY(property) " GROUP BY NULL", __VA_ARGS__)
-#define PROVEN .intolerable = true, .grave = true /* no load can cause it */
+#define ANOMALY(id, property, anomaly, metric_id, prerequisite, phrase, check, metric, ...) \
+	[GN_METRIC_##metric_id] = { GN_UNPACK(metric), .title = phrase, .unit = GN_IN_COUNT, .source = GN_FROM_SERVICE, \
+		.uses = ALL, .of_history = true, .needs = GN_WITH_##prerequisite, \
+		.sql = "SELECT sum(count), max(doubt), NULL, max(" WITNESS ")" OF_PROPERTY(property) " GROUP BY NULL" },
 
 const struct gn_metric gn_metrics[GN_METRICS] = {
 	QUANTILE(50, ALL),
@@ -181,25 +178,11 @@ const struct gn_metric gn_metrics[GN_METRICS] = {
 	METRIC(SPLIT_BRAIN, "split_brain_ns", "longest split brain", NS, SERVICE, HUNT, "split-brain", AVAILABILITY,
 	       .sql = split_brain, .bound = gn_bound_split_brain, .needs = GN_WITH_STATE, .absent = "no state was a role"),
 
-	VIOLATIONS(STALE_READS, "stale_reads", "stale reads", "stale", READS, MODEL, "has_history", "no_stale_reads"),
-	OF_HISTORY(STALENESS, "staleness_ns", "staleness", NS, ALL, "staleness", READS, MODEL, "has_history", .sql = staleness),
-	VIOLATIONS(NONLINEARIZABLE, "nonlinearizable_keys", "non-linearizable keys", "nonlinearizable", READS, REGISTER,
-		   "has_register", "linearizable", PROVEN),
-	VIOLATIONS(MISSED_OWN_WRITES, "missed_own_writes", "missed own writes", "own-writes", READS, REGISTER,
-		   "has_register", "read_your_writes", PROVEN),
-	VIOLATIONS(NONMONOTONIC, "nonmonotonic_reads", "non-monotonic reads", "nonmonotonic", READS, REGISTER,
-		   "has_register", "monotonic_reads", PROVEN),
-	VIOLATIONS(DIVERGED, "diverged_keys", "diverged keys", "diverged", VALUES, REPLICAS, "has_replicas", "converged",
-		   .intolerable = true),
-	VIOLATIONS(INVENTED, "invented_values", "invented values", "invented", VALUES, MODEL, "has_history",
-		   "no_invented_values", PROVEN),
-	VIOLATIONS(REFUSED, "refused_but_applied", "applied refused writes", "refused", VALUES, MODEL, "has_history",
-		   "no_refused_writes_applied", PROVEN),
-	VIOLATIONS(REVOKED, "revoked_values", "revoked values", "revoked", VALUES, SET, "has_set", "no_revoked_values", PROVEN),
-	VIOLATIONS(DUPLICATED, "duplicated_values", "duplicated values", "duplicated", VALUES, SET, "has_set",
-		   "no_duplicates", PROVEN),
-	VIOLATIONS(FLICKERING, "flickering_values", "flickering values", "flicker", VALUES, SET, "has_set", "no_flicker", PROVEN),
-	OF_HISTORY(ANOMALIES, "anomalies", "anomalies", COUNT, HUNT, "anomalies", VALUES, MODEL, NULL, .sql = anomalies),
+	GN_ANOMALIES(ANOMALY, GN_NO_ROW)
+	METRIC(STALENESS, "staleness_ns", "staleness", NS, SERVICE, ALL, "staleness", READS, .sql = staleness,
+	       .expected_if = "has_history", .needs = GN_WITH_MODEL, .of_history = true),
+	METRIC(ANOMALIES, "anomalies", "anomalies", COUNT, SERVICE, HUNT, "anomalies", VALUES, .sql = anomalies,
+	       .needs = GN_WITH_MODEL, .of_history = true),
 
 	METRIC(CRASHES, "crashes", "crashes", COUNT, MISHAPS, GATE, "crashes", OTHER, .sql = crashes, .intolerable = true,
 	       .grave = true),

@@ -10,68 +10,6 @@
 #include "metrics/measurement.h"
 #include "store/reader.h"
 
-/* Tables list the metrics in this order, which has no other meaning. */
-enum gn_metric_id {
-	GN_METRIC_T50,
-	GN_METRIC_T90,
-	GN_METRIC_T99,
-	GN_METRIC_T100,
-	GN_METRIC_SUSPECTED,
-	GN_METRIC_DETECTED,
-	GN_METRIC_ALL_DETECTED,
-	GN_METRIC_BACK,
-	GN_METRIC_GONE_ACROSS,
-	GN_METRIC_HEALED,
-	GN_METRIC_FALSE_ALARMS,
-	GN_METRIC_FALSE_DEATHS,
-	GN_METRIC_FALSE_DEATHS_HEALTHY,
-	GN_METRIC_DEPARTURES,
-	GN_METRIC_PARTITIONS,
-	GN_METRIC_RETURNS,
-	GN_METRIC_DATAGRAMS,
-	GN_METRIC_BYTES,
-	GN_METRIC_STREAM_BYTES,
-	GN_METRIC_FAN_OUT,
-	GN_METRIC_IN_DEGREE,
-	GN_METRIC_ENDED,
-	GN_METRIC_SUSPECT,
-	GN_METRIC_DUPLICATES,
-	GN_METRIC_UNRECEIVED,
-	GN_METRIC_CANCELED,
-	GN_METRIC_QUEUE_WAIT,
-	GN_METRIC_CONTROL,
-	GN_METRIC_CONTROL_BYTES,
-	GN_METRIC_MEAN_T50,
-	GN_METRIC_MEAN_T99,
-	GN_METRIC_MEAN_T100,
-	GN_METRIC_OUTAGE,
-	GN_METRIC_DOWNTIME,
-	GN_METRIC_ERROR_RATE,
-	GN_METRIC_P50,
-	GN_METRIC_P99,
-	GN_METRIC_AGREEMENT,
-	GN_METRIC_LOST_WRITES,
-	GN_METRIC_NEEDLESS_ELECTIONS,
-	GN_METRIC_SPLIT_BRAIN,
-	GN_METRIC_STALE_READS,
-	GN_METRIC_STALENESS,
-	GN_METRIC_NONLINEARIZABLE,
-	GN_METRIC_MISSED_OWN_WRITES,
-	GN_METRIC_NONMONOTONIC,
-	GN_METRIC_DIVERGED,
-	GN_METRIC_INVENTED,
-	GN_METRIC_REFUSED,
-	GN_METRIC_REVOKED,
-	GN_METRIC_DUPLICATED,
-	GN_METRIC_FLICKERING,
-	GN_METRIC_ANOMALIES,
-	GN_METRIC_CRASHES,
-	GN_METRIC_FAILED_CHECKS,
-	GN_METRIC_COVERAGE,
-	GN_METRIC_PUBLISHED,
-	GN_METRICS
-};
-
 enum gn_metric_unit { GN_IN_COUNT, GN_IN_NS, GN_IN_FRACTION };
 
 /* What a metric is computed from. */
@@ -122,7 +60,7 @@ struct gn_check;
 typedef int gn_bound_function(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err);
 
 struct gn_metric {
-	const char *key;   /* in study.db, and in the keys of checks */
+	const char *key;   /* in study.db, and in the table `claim` */
 	const char *title; /* for people */
 	enum gn_metric_unit unit;
 	enum gn_metric_source source;

@@ -9,30 +9,6 @@
 
 enum { HISTORIES_SHOWN = 10, CAUSES_SHOWN = 3, NAME_COLUMNS = 48, TEXT_COLUMNS = 480, LINE_COLUMNS = 100 };
 
-/* For each property: what it says if it holds, and what one anomaly and several are called. */
-static const struct {
-	const char *holds, *one, *many;
-} words[GN_N_GUARANTEES] = {
-	[GN_GUARANTEE_LINEARIZABLE] = { "linearizable", "key is not linearizable",
-					"keys are not linearizable" },
-	[GN_GUARANTEE_READ_YOUR_WRITES] = { "own writes are read", "read missed an own write",
-					    "reads missed an own write" },
-	[GN_GUARANTEE_MONOTONIC_READS] = { "reads are monotonic", "non-monotonic read",
-					   "non-monotonic reads" },
-	[GN_GUARANTEE_NO_STALE_READS] = { "no stale reads", "stale read", "stale reads" },
-	[GN_GUARANTEE_NO_INVENTED] = { "nothing invented", "invented value", "invented values" },
-	[GN_GUARANTEE_NO_REFUSED] = { "no refused write applied", "refused write was applied",
-				      "refused writes were applied" },
-	[GN_GUARANTEE_NO_LOST] = { "no acknowledged write lost", "acknowledged write was lost",
-				   "acknowledged writes were lost" },
-	[GN_GUARANTEE_NO_REVOKED] = { "nothing revoked", "value was read and then lost",
-				      "values were read and then lost" },
-	[GN_GUARANTEE_NO_DUPLICATES] = { "nothing duplicated", "duplicated value", "duplicated values" },
-	[GN_GUARANTEE_NO_FLICKER] = { "no flicker", "value disappeared and returned",
-				      "values disappeared and returned" },
-	[GN_GUARANTEE_CONVERGED] = { "converged", "key has diverged", "keys have diverged" },
-};
-
 struct verdicts {
 	sqlite3 *db; /* or NULL, if the history belongs to no run */
 	FILE *f;
@@ -117,7 +93,8 @@ static void print_causes(const struct verdicts *v, enum gn_guarantee p)
 
 static void print_count(const struct verdicts *v, enum gn_guarantee p)
 {
-	fprintf(v->f, "%" PRId64 " %s", v->of[p].count, v->of[p].count == 1 ? words[p].one : words[p].many);
+	fprintf(v->f, "%" PRId64 " %s", v->of[p].count,
+		v->of[p].count == 1 ? gn_guarantees[p].one : gn_guarantees[p].many);
 	if (p == GN_GUARANTEE_NO_STALE_READS && v->staleness)
 		fprintf(v->f, ", by up to %s", GN_DURATION(v->staleness));
 }
@@ -183,9 +160,9 @@ static bool print_rest(const struct verdicts *v)
 			continue;
 		n_all++;
 		if (v->of[p].outcome == HOLDS && n++)
-			fprintf(v->f, ", %s", words[p].holds);
+			fprintf(v->f, ", %s", gn_guarantees[p].holds);
 		else if (v->of[p].outcome == HOLDS)
-			fprintf(v->f, "%sholds: %s", v->prefix, words[p].holds);
+			fprintf(v->f, "%sholds: %s", v->prefix, gn_guarantees[p].holds);
 		if (v->of[p].outcome == UNJUDGED && !n_unjudged++)
 			unjudged = p;
 	}
@@ -193,7 +170,7 @@ static bool print_rest(const struct verdicts *v)
 	if (n_unjudged == n_all && n_all)
 		fprintf(v->f, "%sconsistency cannot be judged: %s\n", v->prefix, v->of[unjudged].text);
 	else if (n_unjudged)
-		fprintf(v->f, "%s\"%s\"%s cannot be judged: %s\n", v->prefix, words[unjudged].holds,
+		fprintf(v->f, "%s\"%s\"%s cannot be judged: %s\n", v->prefix, gn_guarantees[unjudged].holds,
 			n_unjudged > 1 ? " and other properties" : "", v->of[unjudged].text);
 	return n_unjudged;
 }
@@ -249,7 +226,7 @@ static void print_contents(const struct verdicts *v, const struct gn_history *h)
 		is_key[op->key] = true;
 	}
 	fprintf(v->f, "%soperations on %zu %s%s: %zu succeeded, %zu failed, %zu unknown\n", v->prefix, keys,
-		h->model == GN_HISTORY_SET ? "set" : "register", keys == 1 ? "" : "s", n[GN_OP_OK],
+		gn_models[h->model].name, keys == 1 ? "" : "s", n[GN_OP_OK],
 		n[GN_OP_FAILED] + n[GN_OP_REJECTED], n[GN_OP_UNKNOWN]);
 }
 
@@ -280,7 +257,7 @@ enum gn_finding_outcome gn_consistency_judge(const struct gn_history *h, const c
 	for (enum gn_guarantee p = 0; p < GN_N_GUARANTEES; p++) {
 		const struct gn_finding *of = &findings.of[p];
 
-		if (!gn_guarantees[p].applies[h->model] ||
+		if (!gn_guarantee_applies(p, h->model) ||
 		    (p == GN_GUARANTEE_CONVERGED && !has_two_final_readers(h)))
 			continue;
 		/* Jepsen often reads a set only once. */

@@ -4,6 +4,7 @@
 #ifndef GN_TOPO_CLIENT_H
 #define GN_TOPO_CLIENT_H
 
+#include "config/consistency.h"
 #include "topo/exchange.h"
 #include "topo/names.h"
 #include "topo/topology.h"
@@ -16,26 +17,6 @@ struct gn_verify_plan {
 	const char *found;		  /* pattern for a reply that has the value, or NULL */
 	gn_dur timeout;			  /* without a valid reply */
 };
-
-enum gn_workload_model { GN_WORKLOAD_NONE, GN_WORKLOAD_REGISTER, GN_WORKLOAD_SET };
-enum gn_workload_function {
-	GN_WORKLOAD_READ,
-	GN_WORKLOAD_WRITE,
-	GN_WORKLOAD_CAS,
-	GN_WORKLOAD_ADD,
-	GN_WORKLOAD_FUNCTIONS
-};
-
-/* Return the value of the key `model`, or NULL for GN_WORKLOAD_NONE. */
-static inline const char *gn_workload_model_name(enum gn_workload_model model)
-{
-	return (const char *const[]){ NULL, "register", "set" }[model];
-}
-
-static inline const char *gn_workload_function_name(enum gn_workload_function function)
-{
-	return (const char *const[]){ "read", "write", "cas", "add" }[function];
-}
 
 /* The keys `failed` and `rejected`. If the key is absent, both members are 0. */
 struct gn_reply_test {
@@ -53,7 +34,7 @@ struct gn_operation_plan {
 };
 
 struct gn_workload_plan {
-	enum gn_workload_model model;
+	const struct gn_consistency_model *model; /* NULL: the client has no workload */
 	const char *history;
 	uint32_t history_id; /* index of the history's first client */
 	uint32_t keys;	     /* 1 for a set */
@@ -81,6 +62,7 @@ struct gn_client_plan {
 	gn_time start, until;		 /* since the start of the run; until may be GN_NEVER */
 	struct gn_verify_plan verify;
 	struct gn_workload_plan workload;
+	struct gn_database_plan *databases[GN_TRANSPORT_KINDS]; /* those that its exchanges use */
 };
 
 static inline bool gn_share_history(const struct gn_client_plan *a, const struct gn_client_plan *b)
@@ -110,7 +92,7 @@ static inline uint32_t gn_client_instances(const struct gn_topology *t)
 /* Return the client's value for the column client.kind, such as "http". */
 static inline const char *gn_client_kind(const struct gn_client_plan *c)
 {
-	return c->exchange.kind ? gn_exchange_kind_name(c->exchange.kind) : "api";
+	return c->exchange.kind ? gn_client_kinds[c->exchange.kind].name : "api";
 }
 
 /* Return the instance of @c in @node, or GN_NONE. */

@@ -8,13 +8,6 @@
 #include "util/printable.h"
 #include "util/util.h"
 
-const char *gn_exchange_kind_name(enum gn_transport_kind kind)
-{
-	static const char *const names[] = { "", "http", "tcp", "udp", "command", "driver", "sql" };
-
-	return names[kind];
-}
-
 /* ---- templates ---- */
 
 /* Return whether the @left bytes at @dollar begin with the variable @name. */

@@ -6,33 +6,24 @@
 
 #include <stdio.h>
 
+#include "config/client_kinds.h"
 #include "topo/program.h"
-
-enum gn_transport_kind {
-	GN_EXCHANGE_NONE,
-	GN_EXCHANGE_HTTP,
-	GN_EXCHANGE_TCP,
-	GN_EXCHANGE_UDP,
-	GN_EXCHANGE_COMMAND,
-	GN_EXCHANGE_DRIVER,
-	GN_EXCHANGE_SQL,
-	GN_TRANSPORT_KINDS
-};
 
 /* The value of `tcp.end` that stands for the Redis serialization protocol. */
 #define GN_END_RESP "resp"
 
 enum { GN_SQL_PARAMETERS_MAX = 32 };
 
-/* The key `postgres` of a client. */
-struct gn_postgres_plan {
+/* A client's connection to one of GN_DATABASES. */
+struct gn_database_plan {
 	const char *host;
 	uint32_t server; /* as in struct gn_exchange_plan */
 	uint16_t port;
 	const char *user, *database, *password; /* password: or NULL */
-	const struct gn_named_text *options;	/* for libpq */
+	const struct gn_named_text *options;	/* for its client library */
 	uint32_t n_options;
 	uint32_t connections; /* the most that one instance of the client has to one server */
+	uint32_t shared;      /* by default, all instances of all clients divide so many among them */
 	gn_strv setup;	      /* never NULL */
 	gn_dur setup_timeout;
 };
@@ -60,11 +51,8 @@ struct gn_exchange_plan {
 	const char *sql, *statement; /* as written, and with $1, $2 and so on for the variables */
 	gn_strv parameters;	     /* the names of those variables */
 	bool is_atomic;		     /* the statement cannot commit before it fails */
-	const struct gn_postgres_plan *postgres;
+	const struct gn_database_plan *database;
 };
-
-/* Return the key that selects @kind, such as "http". */
-const char *gn_exchange_kind_name(enum gn_transport_kind kind);
 
 /* Return whether the request or the expected reply contains the variable @name, given without "$". */
 bool gn_exchange_uses(const struct gn_exchange_plan *plan, const char *name);

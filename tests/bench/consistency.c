@@ -28,7 +28,7 @@ static uint8_t index_of(const char *word, const char *const *words)
 
 static void load(const char *path, struct gn_history *h)
 {
-	static const char *const functions[] = { "read", "write", "cas", "append" };
+	static const char *const functions[] = { "read", "write", "cas", "add", "append" };
 	static const char *const outcomes[] = { "ok", "failed", "rejected", "unknown" };
 	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "r");
 	GN_CLEANUP(gn_free_p) char *line = NULL;

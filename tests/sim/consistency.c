@@ -539,7 +539,6 @@ struct tally {
 
 static void describe(const struct trial *t, const char *why, const char *text)
 {
-	static const char *const functions[] = { "read", "write", "cas", "append", "add" };
 	static const char *const outcomes[] = { "ok", "failed", "rejected", "unknown" };
 	static int n_described;
 
@@ -550,7 +549,7 @@ static void describe(const struct trial *t, const char *why, const char *text)
 	EACH_OP (t, op)
 		printf("#   %d..%d session %d replica %d key %d final %d: %s '%s' (expected '%s') %s\n",
 		       op->start, op->end, op->session, op->replica, op->key, op->final,
-		       functions[op->function], op->value, op->expected, outcomes[op->outcome]);
+		       gn_op_function_name(op->function), op->value, op->expected, outcomes[op->outcome]);
 }
 
 static void compare(const struct trial *t, struct tally *n)

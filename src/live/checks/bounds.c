@@ -20,7 +20,7 @@ static const char *format(char out[GN_NUMBER_MAX], enum gn_metric_id metric, dou
 /* A check fails if the best value exceeds its limit, and passes if the worst one does not. */
 static int judge_bound(const struct gn_check *c, sqlite3 *db, struct gn_judgment *j, struct gn_err *err)
 {
-	const enum gn_metric_id metric = gn_metric_find(c->kind->metric);
+	const enum gn_metric_id metric = c->kind->metric;
 	struct gn_measurement v;
 	char text[GN_NUMBER_MAX];
 	int r = c->percentile ? gn_metric_measure_latency(db, c->subject, c->percentile, &v, err)
@@ -114,7 +114,9 @@ static int record_claim(sqlite3 *db, uint32_t check, const struct gn_check *c, s
 	static const char *const eventuals[GN_EVENTUALS] = {
 		[GN_EVENTUALLY_AGREED] = "agreed", [GN_EVENTUALLY_SERVED] = "served"
 	};
-	const char *metric = c->kind->claim == GN_CLAIM_EVENTUALLY ? eventuals[c->eventual] : c->kind->metric;
+	const char *metric = c->kind->claim == GN_CLAIM_EVENTUALLY ? eventuals[c->eventual]
+			     : c->kind->claim == GN_CLAIM_BOUND	   ? gn_metrics[c->kind->metric].key
+								   : NULL;
 
 	return gn_db_execute(db, "REPLACE INTO claim VALUES(?, ?, ?, ?)",
 			     GN_ROW(gn_id(check), gn_text(metric), gn_text(c->subject),

@@ -296,7 +296,7 @@ static void add_node(struct gn_live_states *s, uint32_t id, const struct gn_prog
 	for (uint32_t i = 0; i < n; i++) {
 		const struct gn_state_plan *plan = &program->states[i];
 		const char *kind =
-			gn_state_is_polled(plan) ? gn_exchange_kind_name(plan->poll.kind) : "output";
+			gn_state_is_polled(plan) ? gn_client_kinds[plan->poll.kind].name : "output";
 
 		gn_store_row(s->collector->store, GN_TABLE_STATE_SOURCE,
 			     GN_ROW(gn_id(id), gn_text(plan->name), gn_text(kind),

@@ -94,14 +94,13 @@ static void put_value(const struct writer *w, const struct gn_op *op, bool has_r
 
 static void put_entry(const struct writer *w, const struct event *e, size_t index, uint32_t process)
 {
-	static const char *const functions[] = { "read", "write", "cas", "append", "add" };
 	static const char *const outcomes[] = { "ok", "fail", "fail", "info" };
 	const struct gn_op *op = &w->h->ops[e->op];
 
 	put_name(w, "{", "type");
 	put_keyword(w, e->completes ? outcomes[op->outcome] : "invoke");
 	put_name(w, ", ", "f");
-	put_keyword(w, w->transactions ? "txn" : functions[op->function]);
+	put_keyword(w, w->transactions ? "txn" : gn_op_function_name(op->function));
 	put_name(w, ", ", "value");
 	put_value(w, op, e->completes && op->outcome == GN_OP_OK);
 	if (e->completes && op->outcome == GN_OP_REJECTED) {

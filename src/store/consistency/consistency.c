@@ -244,19 +244,17 @@ static char *doubt_writes(const struct analysis *s)
  * rate of success would have given it ten answers. */
 static char *doubt_parts(const struct gn_history *h)
 {
-	static const char *const names[] = {
-		[GN_OP_READ] = "read", [GN_OP_WRITE] = "write", [GN_OP_CAS] = "cas"
-	};
+	enum { FUNCTIONS = GN_OP_CAS + 1 }; /* those of a register */
 	/* By key and function. The key 0 stands for all keys. */
 	GN_CLEANUP(gn_free_p) struct part {
 		uint32_t sent, answered;
-	}(*parts)[GN_ARRAY_LEN(names)] = gn_alloc(h->n_texts + 1, sizeof(*parts));
+	}(*parts)[FUNCTIONS] = gn_alloc(h->n_texts + 1, sizeof(*parts));
 	uint64_t sent = 0, answered = 0;
 
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
 		const bool is_answered = op->outcome == GN_OP_OK || op->outcome == GN_OP_REJECTED;
 
-		if (!op->key || op->final || op->function >= GN_ARRAY_LEN(names))
+		if (!op->key || op->final || op->function >= FUNCTIONS)
 			continue;
 		parts[0][op->function].sent++;
 		parts[0][op->function].answered += is_answered;
@@ -265,12 +263,12 @@ static char *doubt_parts(const struct gn_history *h)
 		answered += is_answered;
 	}
 	for (uint32_t key = 1; key <= h->n_texts; key++)
-		for (size_t f = 0; f < GN_ARRAY_LEN(names); f++)
+		for (size_t f = 0; f < FUNCTIONS; f++)
 			sent += parts[key][f].answered ? parts[key][f].sent : 0;
 	for (uint32_t key = 0; answered && key <= h->n_texts; key++)
-		for (size_t f = 0; f < GN_ARRAY_LEN(names); f++)
+		for (size_t f = 0; f < FUNCTIONS; f++)
 			if (!parts[key][f].answered && parts[key][f].sent * answered >= FEW_OPERATIONS * sent)
-				return gn_format("no %s%s%s succeeded in %u attempts", names[f],
+				return gn_format("no %s%s%s succeeded in %u attempts", gn_op_function_name(f),
 						 key ? " of key " : "", gn_history_text(h, key),
 						 parts[key][f].sent);
 	return NULL;
@@ -337,11 +335,6 @@ static const char *doubt_by_anomalies(const struct analysis *s, enum gn_guarante
 		       : NULL;
 }
 
-static bool rests_on_final_reads(enum gn_guarantee p)
-{
-	return p == GN_GUARANTEE_CONVERGED || p == GN_GUARANTEE_NO_LOST || p == GN_GUARANTEE_NO_REVOKED;
-}
-
 /* One late read of a set shows all values that should not be there. */
 static bool needs_steady_reads(enum gn_history_model model, enum gn_guarantee p)
 {
@@ -362,10 +355,10 @@ static int write_properties(const struct analysis *s, const char *setup_error, s
 		const bool violated = !setup_error && of->outcome == GN_FINDING_VIOLATED;
 		const char *doubt = setup_error ?: s->p.doubt;
 
-		if (!gn_guarantees[p].applies[s->p.h.model] ||
+		if (!gn_guarantee_applies(p, s->p.h.model) ||
 		    (p == GN_GUARANTEE_CONVERGED && s->p.has_one_replica))
 			continue;
-		if (!doubt && rests_on_final_reads(p))
+		if (!doubt && gn_guarantees[p].needs_final_reads)
 			doubt = s->p.unread;
 		if (!doubt)
 			doubt = !violated	    ? of->text

@@ -137,7 +137,7 @@ static bool read_members(struct loader *l, const char *text, struct gn_op *read)
 /* The times of every machine but the coordinator's were converted by estimates, which change during the run.
  */
 static const char overview[] =
-	"SELECT max(model = 'set'), total(complete) < ifnull(max(instances), 1)"
+	"SELECT max(model), total(complete) < ifnull(max(instances), 1)"
 	"  OR EXISTS (SELECT 1 FROM fidelity WHERE what = 'records_lost' AND value > 0), max(doubt),"
 	" CASE WHEN max(replicas > 0 AND complete) THEN max(unread)"
 	"  ELSE ifnull(max(unread), 'the final reads are incomplete') END,"
@@ -150,7 +150,9 @@ static int read_overview(sqlite3 *db, struct gn_row name, struct gn_past_history
 	int r = 0;
 
 	GN_EACH_ROW (q, db, overview, name, r, err) {
-		p->h.model = sqlite3_column_int(q, 0) ? GN_HISTORY_SET : GN_HISTORY_REGISTER;
+		for (enum gn_history_model m = 0; m < GN_N_MODELS; m++)
+			if (!strcmp(gn_models[m].name, gn_db_string(q, 0)))
+				p->h.model = m;
 		p->h.incomplete = sqlite3_column_int(q, 1);
 		p->doubt = gn_strdup(gn_db_text(q, 2));
 		p->unread = gn_strdup(gn_db_text(q, 3));

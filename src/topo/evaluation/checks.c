@@ -128,17 +128,22 @@ static const char *make_title(struct draft *d, const char *object)
 
 /* ---- bounds on the metrics of a service ---- */
 
+/* Return the one model that @what asks for, or NULL. */
+static const struct gn_consistency_model *model_for(enum gn_prerequisite what)
+{
+	return what >= GN_WITH_REGISTER ? &gn_models[what - GN_WITH_REGISTER] : NULL;
+}
+
 static bool provides(const struct gn_topology *t, const struct gn_client_plan *c, enum gn_prerequisite what)
 {
-	const enum gn_workload_model model = c->workload.model;
+	const struct gn_consistency_model *model = c->workload.model;
 
 	for (uint32_t i = 0; what == GN_WITH_REPLICAS && i < t->n_clients; i++)
 		if (t->clients[i].workload.n_replicas > 1 && gn_share_history(c, &t->clients[i]))
 			return true;
 	return what == GN_WITH_CLIENT || (what == GN_WITH_MODEL && model) ||
-	       (what == GN_WITH_VERIFY && (c->verify.exchange.kind || model == GN_WORKLOAD_SET)) ||
-	       (what == GN_WITH_REGISTER && model == GN_WORKLOAD_REGISTER) ||
-	       (what == GN_WITH_SET && model == GN_WORKLOAD_SET);
+	       (what == GN_WITH_VERIFY && (c->verify.exchange.kind || (model && model->accumulates))) ||
+	       (model && model == model_for(what));
 }
 
 static bool has_client(const struct gn_topology *t, const char *name, enum gn_prerequisite what)
@@ -200,10 +205,6 @@ static const char *plan_bound(struct draft *d)
 		[GN_WITH_VERIFY] = { "needs a client that reads its writes back",
 				     "add the key verify to the client" },
 		[GN_WITH_MODEL] = { "needs a client with a model", "add the key model to the client" },
-		[GN_WITH_REGISTER] = { "needs a client with \"model: register\"",
-				       "use that model, or another check" },
-		[GN_WITH_SET] = { "of this kind needs a client with \"model: set\"",
-				  "use that model, or another kind" },
 		[GN_WITH_REPLICAS] = { "needs a client with a model that reads several replicas at the end",
 				       "list them in the client's key target, or under replicas in its key final" },
 		[GN_WITH_STATE] = { "needs nodes with a state", "add the key state to the nodes" },
@@ -218,6 +219,7 @@ static const char *plan_bound(struct draft *d)
 	const enum gn_prerequisite any = of_state ? GN_WITH_STATE : GN_WITH_CLIENT, needs = c->kind->needs;
 	const struct gn_field *subject = of_state ? &d->raw->state : &d->raw->client;
 	const struct gn_field key = { .at = d->value->at, .text = d->key->name };
+	const char *const *lack = model_for(needs) ? model_for(needs)->lack : lacks[needs];
 	char percentile[24] = "";
 
 	c->subject = subject->at ? subject->text : NULL;
@@ -236,10 +238,10 @@ static const char *plan_bound(struct draft *d)
 		check_subject(d, of_state);
 	if (!c->failure_reason && !gn_topology_has(&d->p->t, needs, c->subject))
 		fail_check(
-			d, &key, lacks[needs][0],
+			d, &key, lack[0],
 			needs == GN_WITH_VERIFY && gn_topology_has(&d->p->t, GN_WITH_REGISTER, c->subject)
 				? "a register overwrites its values, so use \"model: set\" or the check linearizable"
-				: lacks[needs][1]);
+				: lack[1]);
 	if (c->kind->if_zero && !c->bound)
 		return c->kind->if_zero;
 	return gn_arena_format(&d->p->arena, "%s%s at most %s", c->kind->phrase, percentile,

@@ -517,9 +517,9 @@ static void print_nodes(const struct gn_topology *t, const char *label, const ui
 
 static void print_exchange(const struct gn_exchange_plan *x, FILE *f)
 {
-	print_text(f, gn_exchange_kind_name(x->kind), x->text);
-	if (x->postgres)
-		fprintf(f, " at %s:%u connections %u", x->host, x->postgres->port, x->postgres->connections);
+	print_text(f, gn_client_kinds[x->kind].name, x->text);
+	if (x->database)
+		fprintf(f, " at %s:%u connections %u", x->host, x->database->port, x->database->connections);
 	print_text(f, "method", x->method);
 	for (gn_strv header = x->headers; *header; header++)
 		print_text(f, "header", *header);
@@ -541,13 +541,13 @@ static void print_workload(const struct gn_topology *t, const struct gn_client_p
 {
 	const struct gn_workload_plan *w = &c->workload;
 
-	fprintf(f, " %s history %s keys %u", gn_workload_model_name(w->model), w->history, w->keys);
-	for (enum gn_workload_function i = 0; i < GN_WORKLOAD_FUNCTIONS; i++) {
+	fprintf(f, " %s history %s keys %u", w->model->name, w->history, w->keys);
+	for (enum gn_op_function i = 0; i < GN_WORKLOAD_FUNCTIONS; i++) {
 		const struct gn_operation_plan *op = &w->operations[i];
 
 		if (!op->weight)
 			continue;
-		fprintf(f, "\n%s %s weight %u:", gn_workload_function_name(i), c->name, op->weight);
+		fprintf(f, "\n%s %s weight %u:", gn_op_function_name(i), c->name, op->weight);
 		print_exchange(&op->exchange, f);
 		print_reply_test(f, "failed", op->failed);
 		print_reply_test(f, "rejected", op->rejected);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans `clients:`: their nodes, targets, times and requests. */
+/* Plans `clients:`: their nodes, targets, times, requests and workloads. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,14 +13,10 @@
 
 enum { REQUESTS_MAX = 100000000 };
 
-/* By default, PostgreSQL accepts 100 connections, and its operators need some of them. */
-enum { CONNECTIONS_SHARED = 80 };
-
 struct draft {
 	struct gn_planning *p;
 	const struct gn_raw_client *raw;
 	struct gn_client_plan *c;
-	struct gn_postgres_plan *postgres; /* once a statement needs it */
 	bool uses_driver;
 };
 
@@ -188,36 +184,60 @@ static void check_variables(struct draft *d, const struct gn_exchange_plan *x, c
 /* Complete the plan of the client's own request, of an operation or of `verify`. */
 static void plan_driver(struct draft *d, const struct gn_raw_exchange *raw, struct gn_exchange_plan *ret)
 {
-	const struct gn_field *command = &d->raw->exchange.driver;
+	const struct gn_field *command = &d->raw->exchange.of[GN_EXCHANGE_DRIVER];
+	const struct gn_field *own = &raw->of[GN_EXCHANGE_DRIVER];
 
 	d->uses_driver = true;
 	ret->kind = GN_EXCHANGE_DRIVER;
 	if (!command->at) {
-		gn_diag_error(d->p->diag, raw->driver.at->key_loc,
+		gn_diag_error(d->p->diag, own->at->key_loc,
 			      "the client has no driver; give it the key \"driver\" with a command");
 		return;
 	}
 	gn_planning_command(d->p, command, &ret->command);
-	if (gn_exchange_uses(&(struct gn_exchange_plan){ .command = ret->command }, "TARGET") ||
-	    gn_exchange_uses(&(struct gn_exchange_plan){ .command = ret->command }, "TARGET_IP"))
+	if (gn_exchange_uses_target(&(struct gn_exchange_plan){ .command = ret->command }))
 		gn_diag_error(
 			d->p->diag, command->at->loc,
 			"a driver starts once and gets the target with each request; remove the variable");
 	ret->text = ret->command ? gn_planning_command_text(d->p, command) : NULL;
 	ret->host = d->raw->target.at ? "$TARGET" : NULL;
-	if (raw->driver.at)
-		ret->operation = &raw->driver == command ? "add" : raw->driver.number ? "find" : "read";
+	if (own->at)
+		ret->operation = own == command ? "add" : own->number ? "find" : "read";
 }
 
 static void connect_statement(struct draft *d, struct gn_exchange_plan *ret)
 {
-	if (d->raw->postgres.bad)
+	const struct gn_field *written = &d->raw->database[ret->kind];
+	struct gn_database_plan **database = &d->c->databases[ret->kind];
+
+	if (written->bad)
 		return;
-	if (!d->postgres)
-		d->postgres = gn_planning_postgres(d->p, d->raw->postgres.items, "TARGET TARGET_IP");
-	ret->postgres = d->postgres;
-	ret->host = d->postgres->host;
-	ret->server = d->postgres->server;
+	if (!*database)
+		*database =
+			gn_exchange_planners[ret->kind]->connect(d->p, written->items, "TARGET TARGET_IP");
+	ret->database = *database;
+	ret->host = ret->database->host;
+	ret->server = ret->database->server;
+}
+
+static void report_no_kind(struct draft *d, const struct gn_raw *within)
+{
+	const bool is_client = within == &d->raw->raw, is_operation = !is_client && d->c->workload.model;
+	struct gn_word_list keys = { .n = 0 };
+
+	for (enum gn_transport_kind kind = GN_EXCHANGE_NONE + 1; kind < GN_TRANSPORT_KINDS; kind++)
+		if (!is_operation || kind != GN_EXCHANGE_DRIVER)
+			gn_word_list_add(&keys, gn_client_kinds[kind].name);
+	if (is_client)
+		gn_word_list_add(&keys, "api");
+	const char *comma = strrchr(keys.text, ',');
+
+	gn_diag_error(d->p->diag, within->loc, "%s needs one of the keys %.*s and%s%s",
+		      is_client	     ? "a client"
+		      : is_operation ? "an operation"
+				     : "verify",
+		      (int)(comma - keys.text), keys.text, comma + 1,
+		      is_operation ? ", or the client the key \"driver\"" : "");
 }
 
 static void plan_exchange(struct draft *d, const struct gn_raw_exchange *raw, const struct gn_raw *within,
@@ -227,22 +247,15 @@ static void plan_exchange(struct draft *d, const struct gn_raw_exchange *raw, co
 		d->p, raw, d->c->workload.model ? "TARGET TARGET_IP KEY VALUE OLD" : "TARGET TARGET_IP VALUE",
 		ret);
 
-	if (ret->kind == GN_EXCHANGE_SQL)
+	if (gn_exchange_planners[ret->kind] && gn_exchange_planners[ret->kind]->connect)
 		connect_statement(d, ret);
 	if (ret->kind == GN_EXCHANGE_DRIVER ||
-	    (!ret->kind && d->c->workload.model && d->raw->exchange.driver.at))
+	    (!ret->kind && d->c->workload.model && d->raw->exchange.of[GN_EXCHANGE_DRIVER].at))
 		plan_driver(d, raw, ret);
 	else if (ret->kind)
-		check_variables(d, ret, gn_exchange_key(raw, ret->kind)->at);
-	else if (within == &d->raw->raw)
-		gn_diag_error(d->p->diag, within->loc,
-			      "a client needs one of the keys http, tcp, udp, command, driver, sql and api");
+		check_variables(d, ret, raw->of[ret->kind].at);
 	else
-		gn_diag_error(
-			d->p->diag, within->loc, "%s",
-			d->c->workload.model
-				? "an operation needs one of the keys http, tcp, udp, command and sql, or the client the key \"driver\""
-				: "verify needs one of the keys http, tcp, udp, command, driver and sql");
+		report_no_kind(d, within);
 }
 
 static void check_target(struct draft *d)
@@ -324,15 +337,21 @@ static void refuse_keys(struct draft *d, const char *names, const char *why)
 	}
 }
 
-static const struct gn_field *operation_key(const struct gn_raw_client *raw, enum gn_workload_function f)
+/* Report the keys that belong to another model than @own. */
+static void refuse_other_models(struct draft *d, const struct gn_consistency_model *own)
 {
-	return (const struct gn_field *[]){ &raw->read, &raw->write, &raw->cas, &raw->add }[f];
-}
+	for (size_t i = 0; i < gn_client_schema.n; i++) {
+		const struct gn_key *k = &gn_client_schema.keys[i];
+		const struct gn_yaml *y = gn_field_of(d->raw, k)->at;
+		size_t m = 0;
 
-/* Return whether the transport itself extracts the values and classifies the replies. */
-static bool interprets_replies(const struct gn_exchange_plan *x)
-{
-	return x->kind > GN_EXCHANGE_COMMAND;
+		while (m < GN_N_MODELS && !gn_has_word(gn_models[m].keys, k->name))
+			m++;
+		if (y && m < GN_N_MODELS && !gn_has_word(own->keys, k->name))
+			gn_diag_error(d->p->diag, y->key_loc,
+				      "the key \"%s\" needs \"model: %s\"; a %s has the operations %s",
+				      k->name, gn_models[m].name, own->name, own->operations);
+	}
 }
 
 static struct gn_reply_test plan_reply_test(struct draft *d, const struct gn_exchange_plan *x,
@@ -348,7 +367,7 @@ static struct gn_reply_test plan_reply_test(struct draft *d, const struct gn_exc
 
 static void plan_value(struct draft *d, const struct gn_raw_value *raw, struct gn_operation_plan *op)
 {
-	const bool is_set = d->c->workload.model == GN_WORKLOAD_SET;
+	const bool is_set = d->c->workload.model->accumulates;
 	const char *error = NULL;
 
 	op->pattern = gn_planning_reply_pattern(d->p, &raw->pattern);
@@ -372,7 +391,7 @@ static bool is_given(struct gn_reply_test test)
 }
 
 /* Return what is wrong with the variables of the operation @f, or NULL. */
-static const char *variables_error(const struct gn_workload_plan *w, enum gn_workload_function f)
+static const char *variables_error(const struct gn_workload_plan *w, enum gn_op_function f)
 {
 	const struct gn_operation_plan *op = &w->operations[f];
 	struct gn_exchange_plan sent = op->exchange;
@@ -383,43 +402,43 @@ static const char *variables_error(const struct gn_workload_plan *w, enum gn_wor
 	if (w->keys > 1 && !gn_exchange_uses(&sent, "KEY") && !gn_template_uses(op->pointer, "KEY") &&
 	    !gn_template_uses(op->pattern, "KEY"))
 		return "must name its register; put $KEY into the request, or set \"keys: 1\"";
-	if (f == GN_WORKLOAD_READ &&
+	if (f == GN_OP_READ &&
 	    (gn_exchange_uses(&op->exchange, "VALUE") || gn_template_uses(op->pattern, "VALUE")))
 		return "has no $VALUE; to find the value in the reply, use the key \"value\" with a group such as (gn\\w+)";
-	if (f != GN_WORKLOAD_READ && !gn_exchange_uses(&sent, "VALUE"))
+	if (f != GN_OP_READ && !gn_exchange_uses(&sent, "VALUE"))
 		return "must send the new value; put $VALUE into the request";
-	if (f == GN_WORKLOAD_CAS && !gn_exchange_uses(&sent, "OLD"))
+	if (f == GN_OP_CAS && !gn_exchange_uses(&sent, "OLD"))
 		return "must send the value to compare with; put $OLD into the request";
-	return f != GN_WORKLOAD_CAS && gn_exchange_uses(&op->exchange, "OLD")
+	return f != GN_OP_CAS && gn_exchange_uses(&op->exchange, "OLD")
 		       ? "has no $OLD, which only cas compares; remove it"
 		       : NULL;
 }
 
 /* Return why the replies to the operation @f could be misunderstood, or NULL. */
-static const char *replies_error(const struct gn_operation_plan *op, enum gn_workload_function f)
+static const char *replies_error(const struct gn_operation_plan *op, enum gn_op_function f)
 {
 	const struct gn_exchange_plan *x = &op->exchange;
 	const bool has_tests = is_given(op->failed) || is_given(op->rejected);
 
-	if (interprets_replies(x))
+	if (gn_client_kinds[x->kind].interprets_replies)
 		return has_tests || op->pointer || op->pattern || op->base64
 			       ? "needs no \"value\", \"failed\" or \"rejected\" with a driver or SQL; remove the key"
 			       : NULL;
-	if (x->kind == GN_EXCHANGE_TCP && !x->end && !x->resp && (f == GN_WORKLOAD_READ || has_tests))
+	if (x->kind == GN_EXCHANGE_TCP && !x->end && !x->resp && (f == GN_OP_READ || has_tests))
 		return "must know when a TCP reply is complete; add \"end: " GN_END_RESP
 		       "\" to \"tcp\" for Redis, or \"end\" with a regular expression";
-	if (f != GN_WORKLOAD_READ && accepts_errors(x))
+	if (f != GN_OP_READ && accepts_errors(x))
 		return "would take an error message for a success; give it the key \"expect\"";
-	if (f == GN_WORKLOAD_READ && !op->pointer && !op->pattern && !x->expect && !x->resp)
+	if (f == GN_OP_READ && !op->pointer && !op->pattern && !x->expect && !x->resp)
 		return "would take an error message for a value; give it the key \"value\" or \"expect\"";
-	if (f == GN_WORKLOAD_CAS && !is_given(op->rejected))
+	if (f == GN_OP_CAS && !is_given(op->rejected))
 		return "must recognize a failed comparison; set \"rejected\" to a pattern or an HTTP status";
 	return NULL;
 }
 
-static void plan_operation(struct draft *d, enum gn_workload_function f)
+static void plan_operation(struct draft *d, enum gn_op_function f)
 {
-	const struct gn_field *written = operation_key(d->raw, f);
+	const struct gn_field *written = &d->raw->operation[f];
 	const struct gn_raw_operation *raw = written->items;
 	struct gn_operation_plan *op = &d->c->workload.operations[f];
 	const size_t before = gn_diag_count(d->p->diag);
@@ -437,18 +456,21 @@ static void plan_operation(struct draft *d, enum gn_workload_function f)
 	const char *error = variables_error(&d->c->workload, f);
 
 	if (error || (error = replies_error(op, f)))
-		gn_diag_error(d->p->diag, written->at->key_loc, "%s %s", gn_workload_function_name(f), error);
+		gn_diag_error(d->p->diag, written->at->key_loc, "%s %s", gn_op_function_name(f), error);
 }
 
 /* Each read of a set returns all values, so frequent reads would make the traffic grow quadratically. */
 static void weigh_set(struct draft *d)
 {
-	const struct gn_raw_operation *read = d->raw->read.items, *add = d->raw->add.items;
+	const struct gn_raw_operation *read = d->raw->operation[GN_OP_READ].items,
+				      *add = d->raw->operation[GN_OP_ADD].items;
 
 	if (read && add && !read->weight.at && !add->weight.at)
-		d->c->workload.operations[GN_WORKLOAD_ADD].weight =
+		d->c->workload.operations[GN_OP_ADD].weight =
 			(uint32_t)GN_MAX(GN_SEC / d->c->interval, 10u) - 1;
 }
+
+#define KEY_OF_KIND(id, key, ...) key " "
 
 static void plan_workload(struct draft *d)
 {
@@ -456,38 +478,33 @@ static void plan_workload(struct draft *d)
 	struct gn_workload_plan *w = &d->c->workload;
 	const size_t before = gn_diag_count(d->p->diag);
 
-	w->model = GN_WORKLOAD_REGISTER + (enum gn_workload_model)raw->model.number;
+	w->model = &gn_models[raw->model.number];
 	w->history = raw->history.at ? raw->history.text : raw->model.text;
-	w->keys = w->model == GN_WORKLOAD_SET ? 1 : (uint32_t)raw->keys.number;
+	w->keys = gn_has_word(w->model->keys, "keys") ? (uint32_t)raw->keys.number : 1;
 	while (!d->p->t.clients[w->history_id].workload.model ||
 	       strcmp(d->p->t.clients[w->history_id].workload.history, w->history))
 		w->history_id++;
-	refuse_keys(d, "http tcp udp command sql expect",
+	refuse_keys(d, GN_CLIENT_KINDS(KEY_OF_KIND, GN_NO_ROW) "expect",
 		    "belongs to an operation; move it into read, write, cas or add");
 	refuse_keys(d, "verify",
 		    "is not needed with \"model\", because every replica is read at the end; remove it");
-	if (w->model == GN_WORKLOAD_SET)
-		refuse_keys(d, "keys write cas",
-			    "needs \"model: register\"; a set has the operations add and read");
-	else
-		refuse_keys(d, "add",
-			    "needs \"model: set\"; a register has the operations read, write and cas");
+	refuse_other_models(d, w->model);
 	if (gn_diag_count(d->p->diag) > before)
 		return;
-	for (enum gn_workload_function f = 0; f < GN_WORKLOAD_FUNCTIONS; f++)
-		if (operation_key(raw, f)->items)
+	for (enum gn_op_function f = 0; f < GN_WORKLOAD_FUNCTIONS; f++)
+		if (raw->operation[f].items)
 			plan_operation(d, f);
 	weigh_set(d);
 	if (gn_diag_count(d->p->diag) > before)
 		return;
-	if (raw->cas.at && !raw->read.at && !raw->write.at)
+	if (raw->operation[GN_OP_CAS].at && !raw->operation[GN_OP_READ].at && !raw->operation[GN_OP_WRITE].at)
 		gn_diag_error(
-			d->p->diag, raw->cas.at->key_loc,
+			d->p->diag, raw->operation[GN_OP_CAS].at->key_loc,
 			"cas compares with a value that the client has read or written; add the key \"read\" or \"write\"");
 	else if (!d->c->exchange.kind)
 		gn_diag_error(d->p->diag, raw->model.at->key_loc,
 			      "the client has no operation; add the keys \"read\" and \"%s\"",
-			      w->model == GN_WORKLOAD_SET ? "add" : "write");
+			      gn_op_function_name(w->model->change));
 	else
 		check_target(d);
 }
@@ -513,7 +530,7 @@ static void plan_final_reads(const struct clients *all, uint32_t reader)
 {
 	const struct gn_raw_final *raw = all->raw[reader].final.items;
 	struct gn_workload_plan *w = &all->of[reader].workload;
-	const struct gn_exchange_plan *read = &w->operations[GN_WORKLOAD_READ].exchange;
+	const struct gn_exchange_plan *read = &w->operations[GN_OP_READ].exchange;
 	uint32_t *replicas, *named, n_named;
 
 	w->final_timeout = raw->timeout.number;
@@ -545,7 +562,7 @@ static void plan_final_reads(const struct clients *all, uint32_t reader)
 /* Return how well the client @i is suited to read the replicas; 0 if it cannot read. */
 static int rank_as_reader(const struct clients *all, uint32_t i)
 {
-	const struct gn_operation_plan *read = &all->of[i].workload.operations[GN_WORKLOAD_READ];
+	const struct gn_operation_plan *read = &all->of[i].workload.operations[GN_OP_READ];
 
 	return !read->weight				  ? 0
 	       : all->raw[i].final.at			  ? 3
@@ -557,8 +574,7 @@ static int rank_as_reader(const struct clients *all, uint32_t i)
 static void plan_history(const struct clients *all, uint32_t first)
 {
 	const struct gn_workload_plan *w = &all->of[first].workload;
-	const enum gn_workload_function change =
-		w->model == GN_WORKLOAD_SET ? GN_WORKLOAD_ADD : GN_WORKLOAD_WRITE;
+	const enum gn_op_function change = w->model->change;
 	uint32_t reader = first;
 	bool changes = false;
 
@@ -576,7 +592,8 @@ static void plan_history(const struct clients *all, uint32_t first)
 				other->model != w->model ? "model" : "keys");
 			return;
 		}
-		if (raw->final.at && (!raw->read.at || (reader != i && all->raw[reader].final.at)))
+		if (raw->final.at &&
+		    (!raw->operation[GN_OP_READ].at || (reader != i && all->raw[reader].final.at)))
 			gn_diag_error(
 				all->p->diag, raw->final.at->key_loc,
 				"only one client of a history has \"final\", and it needs \"read\"; remove or move the key");
@@ -590,7 +607,7 @@ static void plan_history(const struct clients *all, uint32_t first)
 		gn_diag_error(
 			all->p->diag, all->raw[first].model.at->key_loc,
 			"no client of the history \"%s\" has the operation \"%s\", so nothing can be checked; add it",
-			w->history, gn_workload_function_name(changes ? GN_WORKLOAD_READ : change));
+			w->history, gn_op_function_name(changes ? GN_OP_READ : change));
 }
 
 /* ---- clients ---- */
@@ -629,9 +646,15 @@ static void plan_reported(struct draft *d)
 	gn_planning_exchange(d->p, &none, "", &c->exchange);
 }
 
-/* Return: the plan of the client's connections to PostgreSQL, or NULL. */
-static struct gn_postgres_plan *plan_client(struct gn_planning *p, const struct gn_raw_client *raw,
-					    struct gn_client_plan *c)
+static bool has_operations(const struct gn_raw_client *raw)
+{
+	for (enum gn_op_function f = 0; f < GN_WORKLOAD_FUNCTIONS; f++)
+		if (raw->operation[f].at)
+			return true;
+	return false;
+}
+
+static void plan_client(struct gn_planning *p, const struct gn_raw_client *raw, struct gn_client_plan *c)
 {
 	struct draft d = { .p = p, .raw = raw, .c = c };
 	const size_t before = gn_diag_count(p->diag);
@@ -649,7 +672,7 @@ static struct gn_postgres_plan *plan_client(struct gn_planning *p, const struct 
 		plan_reported(&d);
 	} else if (raw->model.at) {
 		plan_workload(&d);
-	} else if (raw->read.at || raw->write.at || raw->cas.at || raw->add.at) {
+	} else if (has_operations(raw)) {
 		gn_diag_error(
 			p->diag, raw->raw.loc,
 			"a client with operations needs a model; add \"model: register\" or \"model: set\"");
@@ -659,15 +682,33 @@ static struct gn_postgres_plan *plan_client(struct gn_planning *p, const struct 
 		plan_requests(&d);
 	}
 	if (gn_diag_count(p->diag) > before)
-		return d.postgres;
-	if (raw->postgres.at && !d.postgres)
-		gn_yaml_warn(p->reader, raw->postgres.at->key_loc,
-			     "\"postgres\" has no effect without the key \"sql\"; remove it");
-	if (raw->exchange.driver.at && !d.uses_driver)
+		return;
+	for (enum gn_transport_kind kind = 0; kind < GN_TRANSPORT_KINDS; kind++) {
+		const struct gn_yaml *y = raw->database[kind].at;
+
+		if (y && !c->databases[kind])
+			gn_yaml_warn(p->reader, y->key_loc,
+				     "\"%s\" has no effect without the key \"%s\"; remove it", y->key,
+				     gn_client_kinds[kind].name);
+	}
+	if (raw->exchange.of[GN_EXCHANGE_DRIVER].at && !d.uses_driver)
 		gn_yaml_warn(
-			p->reader, raw->exchange.driver.at->key_loc,
+			p->reader, raw->exchange.of[GN_EXCHANGE_DRIVER].at->key_loc,
 			"\"driver\" has no effect, because each operation has its own request; remove it");
-	return d.postgres;
+}
+
+static void share_connections(struct gn_client_plan *all, uint32_t n, enum gn_transport_kind kind)
+{
+	uint32_t instances = 0;
+
+	for (uint32_t i = 0; i < n; i++)
+		instances += all[i].databases[kind] ? all[i].n_nodes : 0;
+	for (uint32_t i = 0; i < n; i++) {
+		struct gn_database_plan *database = all[i].databases[kind];
+
+		if (database && !database->connections)
+			database->connections = GN_MAX(database->shared / GN_MAX(instances, 1u), 1u);
+	}
 }
 
 int gn_planning_clients(struct gn_planning *p)
@@ -684,20 +725,14 @@ int gn_planning_clients(struct gn_planning *p)
 		return 0;
 	}
 	struct gn_client_plan *all = gn_arena_alloc(&p->arena, list->n * sizeof(*all));
-	GN_CLEANUP(gn_free_p) struct gn_postgres_plan **pools = gn_alloc(list->n, sizeof(*pools));
 	const size_t before = gn_diag_count(p->diag);
-	uint32_t n_pools = 0, sql_instances = 0;
 
 	p->t.clients = all;
 	for (uint32_t i = 0; i < list->n; i++)
-		if (!entries[i].raw.bad &&
-		    (pools[n_pools] = plan_client(p, &entries[i], &all[p->t.n_clients]))) {
-			sql_instances += all[p->t.n_clients - 1].n_nodes;
-			n_pools++;
-		}
-	for (uint32_t i = 0; i < n_pools; i++)
-		if (!pools[i]->connections)
-			pools[i]->connections = GN_MAX(CONNECTIONS_SHARED / GN_MAX(sql_instances, 1u), 1u);
+		if (!entries[i].raw.bad)
+			plan_client(p, &entries[i], &all[p->t.n_clients]);
+	for (enum gn_transport_kind kind = 0; kind < GN_TRANSPORT_KINDS; kind++)
+		share_connections(all, p->t.n_clients, kind);
 	if (p->t.n_clients < list->n || gn_diag_count(p->diag) > before)
 		return 0;
 	for (uint32_t i = 0; i < list->n; i++)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans an exchange: the keys `http`, `tcp`, `udp`, `command`, `driver`, `sql` and `expect` of a client or a
- * state. */
+/* Plans an exchange of a client or a state: the key that selects its kind, such as `http`, and `expect`. */
 
 #include <ctype.h>
 #include <string.h>
@@ -246,23 +245,16 @@ static void plan_command(struct gn_planning *p, const struct gn_field *written,
 		ret->text = gn_planning_command_text(p, written);
 }
 
-static const struct {
-	size_t key; /* offset in struct gn_raw_exchange */
-	void (*plan)(struct gn_planning *p, const struct gn_field *written, const char *variables,
-		     struct gn_exchange_plan *ret);
-} kinds[] = {
-	[GN_EXCHANGE_HTTP] = { offsetof(struct gn_raw_exchange, http), plan_http },
-	[GN_EXCHANGE_TCP] = { offsetof(struct gn_raw_exchange, tcp), plan_socket },
-	[GN_EXCHANGE_UDP] = { offsetof(struct gn_raw_exchange, udp), plan_socket },
-	[GN_EXCHANGE_COMMAND] = { offsetof(struct gn_raw_exchange, command), plan_command },
-	[GN_EXCHANGE_DRIVER] = { offsetof(struct gn_raw_exchange, driver), NULL },
-	[GN_EXCHANGE_SQL] = { offsetof(struct gn_raw_exchange, sql), gn_planning_sql },
-};
+static const struct gn_exchange_planner http = { .plan = plan_http }, sockets = { .plan = plan_socket },
+					command = { .plan = plan_command };
 
-const struct gn_field *gn_exchange_key(const struct gn_raw_exchange *raw, enum gn_transport_kind kind)
-{
-	return kind ? (const void *)((const char *)raw + kinds[kind].key) : &raw->expect;
-}
+const struct gn_exchange_planner *const gn_exchange_planners[GN_TRANSPORT_KINDS] = {
+	[GN_EXCHANGE_HTTP] = &http,
+	[GN_EXCHANGE_TCP] = &sockets,
+	[GN_EXCHANGE_UDP] = &sockets,
+	[GN_EXCHANGE_COMMAND] = &command,
+	[GN_EXCHANGE_SQL] = &gn_postgres_planner,
+};
 
 void gn_planning_exchange(struct gn_planning *p, const struct gn_raw_exchange *raw, const char *variables,
 			  struct gn_exchange_plan *ret)
@@ -272,21 +264,21 @@ void gn_planning_exchange(struct gn_planning *p, const struct gn_raw_exchange *r
 	*ret = (struct gn_exchange_plan){ .expect = gn_planning_reply_pattern(p, &raw->expect),
 					  .headers = no_headers,
 					  .server = GN_NONE };
-	for (enum gn_transport_kind kind = GN_EXCHANGE_HTTP; kind < GN_ARRAY_LEN(kinds); kind++) {
-		const struct gn_yaml *at = gn_exchange_key(raw, kind)->at;
+	for (enum gn_transport_kind kind = 0; kind < GN_TRANSPORT_KINDS; kind++) {
+		const struct gn_yaml *at = raw->of[kind].at;
 
 		if (at && ret->kind)
 			gn_diag_error(p->diag, at->key_loc,
 				      "the keys \"%s\" and \"%s\" exclude each other; remove one of them",
-				      gn_exchange_kind_name(ret->kind), gn_exchange_kind_name(kind));
+				      gn_client_kinds[ret->kind].name, gn_client_kinds[kind].name);
 		else if (at)
 			ret->kind = kind;
 	}
-	const struct gn_field *key = gn_exchange_key(raw, ret->kind);
+	const struct gn_field *key = &raw->of[ret->kind];
 
-	if (!kinds[ret->kind].plan || key->bad)
+	if (!gn_exchange_planners[ret->kind] || key->bad)
 		return;
-	if (ret->kind < GN_EXCHANGE_COMMAND) /* a shell has these in its environment, and SQL refuses them */
+	if (gn_client_kinds[ret->kind].sends_templates)
 		gn_planning_warn_of_braces(p, key->at);
-	kinds[ret->kind].plan(p, key, variables, ret);
+	gn_exchange_planners[ret->kind]->plan(p, key, variables, ret);
 }

@@ -9,6 +9,9 @@
 
 #define WORD "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
+/* By default, PostgreSQL accepts 100 connections, and its operators need some of them. */
+enum { CONNECTIONS_SHARED = 80 };
+
 /* ---- statements ---- */
 
 static size_t length_through(const char *text, size_t from, const char *end, size_t n)
@@ -81,8 +84,8 @@ static bool hides_variable(const char *at, size_t n, const char *variables)
 }
 
 /* Each occurrence of a variable is a parameter of its own, so that the server can infer its type. */
-void gn_planning_sql(struct gn_planning *p, const struct gn_field *written, const char *variables,
-		     struct gn_exchange_plan *ret)
+static void plan_statement(struct gn_planning *p, const struct gn_field *written, const char *variables,
+			   struct gn_exchange_plan *ret)
 {
 	GN_CLEANUP(gn_free_p) char *all = gn_format("%s NAME IP INDEX", variables);
 	const char **names = gn_arena_alloc(&p->arena, (GN_SQL_PARAMETERS_MAX + 1) * sizeof(*names));
@@ -132,8 +135,8 @@ void gn_planning_sql(struct gn_planning *p, const struct gn_field *written, cons
 
 /* ---- the connection ---- */
 
-static void plan_options(struct gn_planning *p, const struct gn_raw_postgres *raw,
-			 struct gn_postgres_plan *ret)
+static void plan_options(struct gn_planning *p, const struct gn_raw_database *raw,
+			 struct gn_database_plan *ret)
 {
 	const struct gn_field *items = raw->connect.items;
 
@@ -153,7 +156,7 @@ static void plan_options(struct gn_planning *p, const struct gn_raw_postgres *ra
 	}
 }
 
-static void plan_setup(struct gn_planning *p, const struct gn_raw_postgres *raw, struct gn_postgres_plan *ret)
+static void plan_setup(struct gn_planning *p, const struct gn_raw_database *raw, struct gn_database_plan *ret)
 {
 	const struct gn_field *items = raw->setup.items;
 	const uint32_t n = raw->setup.bad ? 0 : raw->setup.n;
@@ -168,18 +171,21 @@ static void plan_setup(struct gn_planning *p, const struct gn_raw_postgres *raw,
 			     "setup_timeout has no effect without the key \"setup\"; remove it");
 }
 
-struct gn_postgres_plan *gn_planning_postgres(struct gn_planning *p, const struct gn_raw_postgres *raw,
-					      const char *variables)
+static struct gn_database_plan *plan_connection(struct gn_planning *p, const struct gn_raw_database *raw,
+						const char *variables)
 {
-	struct gn_postgres_plan *ret = gn_arena_alloc(&p->arena, sizeof(*ret));
+	struct gn_database_plan *ret = gn_arena_alloc(&p->arena, sizeof(*ret));
 
-	*ret = (struct gn_postgres_plan){ .port = (uint16_t)raw->port.number,
+	*ret = (struct gn_database_plan){ .port = (uint16_t)raw->port.number,
 					  .user = raw->user.text,
 					  .database = raw->database.text,
 					  .password = raw->password.text,
-					  .connections = (uint32_t)raw->connections.number };
+					  .connections = (uint32_t)raw->connections.number,
+					  .shared = CONNECTIONS_SHARED };
 	ret->host = gn_planning_host(p, &raw->host, variables, &ret->server);
 	plan_options(p, raw, ret);
 	plan_setup(p, raw, ret);
 	return ret;
 }
+
+const struct gn_exchange_planner gn_postgres_planner = { plan_statement, plan_connection };

@@ -33,15 +33,15 @@ void gn_planning_exchange(struct gn_planning *p, const struct gn_raw_exchange *r
 const char *gn_planning_host(struct gn_planning *p, const struct gn_field *written, const char *variables,
 			     uint32_t *ret_node);
 
-/* Plan the key `sql`, and the key `postgres`. */
-struct gn_raw_postgres;
-void gn_planning_sql(struct gn_planning *p, const struct gn_field *written, const char *variables,
+/* How the key of a kind of exchange is planned and, for one of GN_DATABASES, the key of its connection. */
+struct gn_exchange_planner {
+	void (*plan)(struct gn_planning *p, const struct gn_field *written, const char *variables,
 		     struct gn_exchange_plan *ret);
-struct gn_postgres_plan *gn_planning_postgres(struct gn_planning *p, const struct gn_raw_postgres *raw,
-					      const char *variables);
+	struct gn_database_plan *(*connect)(struct gn_planning *p, const struct gn_raw_database *raw,
+					    const char *variables);
+};
 
-/* Return the key of @raw that selects @kind, or `expect` for GN_EXCHANGE_NONE. */
-const struct gn_field *gn_exchange_key(const struct gn_raw_exchange *raw, enum gn_transport_kind kind);
+extern const struct gn_exchange_planner *const gn_exchange_planners[GN_TRANSPORT_KINDS], gn_postgres_planner;
 
 /* Check the regular expression @text, the value of @key at @at. Return: the number of its groups, or -EINVAL
  * after reporting an error. */

@@ -15,7 +15,9 @@ static bool check_keys(struct gn_planning *p, const struct gn_raw_node_state *s)
 {
 	const struct gn_yaml *polling[] = { s->every.at, s->timeout.at, s->match.at, s->otherwise.at };
 
-	if (!!s->output.at + !!s->exchange.command.at + !!s->exchange.http.at != 1) {
+	if (!!s->output.at + !!s->exchange.of[GN_EXCHANGE_COMMAND].at +
+		    !!s->exchange.of[GN_EXCHANGE_HTTP].at !=
+	    1) {
 		gn_diag_error(p->diag, s->raw.loc,
 			      "a state needs exactly one of the keys \"output\", \"command\" and \"http\"");
 		return false;

@@ -31,7 +31,7 @@ static void parse(struct gn_history *h, const char *script)
 				    .replica = text_id(h, replica),
 				    .key = text_id(h, "2"),
 				    .final = strchr(letters, '1') != NULL,
-				    .function = (uint8_t)strcspn("rwcpa", letters),
+				    .function = (uint8_t)strcspn("rwcap", letters),
 				    .outcome = (uint8_t)(strcspn("-fju", letters) % 4) };
 
 		value[strcspn(value, "-")] = '\0';

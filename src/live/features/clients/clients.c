@@ -320,8 +320,7 @@ static void release_reader(const struct gn_clients *c, struct gn_client_instance
 				continue;
 			order.t = GN_MAX(order.t,
 					 c->e->start + GN_MIN(p->until, c->ended - c->e->start) + p->timeout);
-			order.n_adds =
-				p->workload.operations[GN_WORKLOAD_ADD].weight ? SIZE_MAX : order.n_adds;
+			order.n_adds = p->workload.operations[GN_OP_ADD].weight ? SIZE_MAX : order.n_adds;
 		}
 	}
 	reader->awaits_silence = false;

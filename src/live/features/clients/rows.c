@@ -43,7 +43,7 @@ void gn_client_rows_begin(struct gn_clients *c, const struct gn_client_instance 
 		     GN_ROW(gn_id(i->id), gn_text(p->name), gn_id(i->node), gn_text(gn_client_kind(p)),
 			    duration_or_null(p->interval), duration_or_null(p->timeout),
 			    duration_or_null(p->stall), gn_text(p->workload.history),
-			    gn_text(gn_workload_model_name(p->workload.model))));
+			    gn_text(p->workload.model ? p->workload.model->name : NULL)));
 	if (p->workload.model)
 		write_workload(c, i, "the replicas have not been read");
 	if (!p->verify.exchange.kind)
@@ -59,7 +59,7 @@ static void write_request(struct gn_clients *c, struct gn_client_instance *i,
 {
 	const char *operation = !i->plan->workload.model || r->unsent ? NULL
 				: r->rejected			      ? "rejected"
-					      : gn_workload_function_name(r->operation.function);
+					      : gn_op_function_name(r->operation.function);
 
 	i->acknowledged += r->outcome == GN_REPLY_OK;
 	if (r->unsent && !i->unsent++)
@@ -97,11 +97,11 @@ static bool write_operation(struct gn_clients *c, struct gn_client_instance *i, 
 	gn_make_printable(expected);
 	gn_store_row(c->e->store, GN_TABLE_OPERATION,
 		     GN_ROW(gn_id(i->id), gn_ns(r->operation.t), gn_ns(until), gn_id(r->target),
-			    gn_text(gn_workload_function_name(r->operation.function)), gn_integer(r->number),
+			    gn_text(gn_op_function_name(r->operation.function)), gn_integer(r->number),
 			    gn_text(*i->value.text ? i->value.text : NULL),
 			    gn_text(*expected ? expected : NULL), gn_text(outcomes[r->outcome]),
 			    gn_integer(r->operation.round)));
-	if (r->operation.function == GN_WORKLOAD_ADD && r->outcome == GN_OPERATION_OK)
+	if (r->operation.function == GN_OP_ADD && r->outcome == GN_OPERATION_OK)
 		*GN_APPEND(i->adds, i->n_adds, i->cap_adds) = gn_value_id(r->text, strlen(r->text));
 	i->value.n = 0;
 	return true;

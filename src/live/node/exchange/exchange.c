@@ -20,6 +20,7 @@ static const struct gn_transport *const transports[] = {
 	[GN_EXCHANGE_UDP] = &gn_socket_transport,    [GN_EXCHANGE_COMMAND] = &gn_command_transport,
 	[GN_EXCHANGE_DRIVER] = &gn_driver_transport, [GN_EXCHANGE_SQL] = &gn_postgres_transport,
 };
+_Static_assert(GN_ARRAY_LEN(transports) == GN_TRANSPORT_KINDS, "each kind needs a transport");
 
 const char *gn_exchange_outcome_name(enum gn_exchange_outcome outcome)
 {
@@ -303,6 +304,11 @@ bool gn_exchanger_reaped(struct gn_exchanger *x, pid_t pid, int status)
 struct gn_exchange_limits gn_exchange_limits(enum gn_transport_kind kind)
 {
 	return transports[kind]->limits;
+}
+
+const struct gn_dialect *gn_exchange_dialect(enum gn_transport_kind kind)
+{
+	return &transports[kind]->dialect;
 }
 
 int gn_exchange_load(enum gn_transport_kind kind, struct gn_err *err)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Asynchronous exchanges on an event loop: send a request over HTTP, TCP or UDP, to a driver or to
- * PostgreSQL, or run a command, and get an outcome and the text of the reply. An exchanger executes one plan
+ * a database, or run a command, and get an outcome and the text of the reply. An exchanger executes one plan
  * any number of times, concurrently, and keeps HTTP and TCP connections open between exchanges. It never
  * repeats a request that the server may have executed.
  *
@@ -55,9 +55,9 @@ struct gn_session {
 	char failure[GN_DETAIL_TEXT + 56];
 	bool is_waiting; /* for the driver to show that it works; it does so or fails within a time limit */
 	gn_dur lateness; /* the longest time that the driver took for that, after its start */
-	uint32_t connecting; /* connections to PostgreSQL that are not ready yet */
+	uint32_t connecting; /* connections to a database that are not ready yet */
 	struct gn_driver *driver;
-	struct gn_postgres_pool *pool;
+	void *pools[GN_TRANSPORT_KINDS]; /* the connections of each database's transport */
 };
 
 /* The owner of a session reaps all children, and passes each with its wait() @status. */
@@ -90,6 +90,16 @@ struct gn_exchange_limits {
 };
 
 struct gn_exchange_limits gn_exchange_limits(enum gn_transport_kind kind);
+
+/* What a client must know to prepare one of GN_DATABASES. @detail is that of a failed exchange. */
+struct gn_dialect {
+	const char *ping;			  /* a statement without effect */
+	const char *ask_writable, *writable;	  /* a statement, and the pattern of a primary's reply */
+	bool (*is_duplicate)(const char *detail); /* the object or row exists already */
+	bool (*is_malformed)(const char *detail); /* the error is in the statement itself */
+};
+
+const struct gn_dialect *gn_exchange_dialect(enum gn_transport_kind kind);
 
 int gn_exchanger_new(const struct gn_exchanger_options *o, struct gn_exchanger **ret, struct gn_err *err);
 

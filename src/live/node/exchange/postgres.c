@@ -68,7 +68,7 @@ struct address {
 
 struct server {
 	struct server *next;
-	struct gn_postgres_pool *pool;
+	struct pool *pool;
 	struct gn_host_addresses fixed; /* none if each new connection needs a DNS lookup */
 	struct connection *connections;
 	uint32_t count[STATES];
@@ -84,10 +84,10 @@ struct server {
 	char host[];
 };
 
-struct gn_postgres_pool {
+struct pool {
 	struct gn_session *s;
 	struct gn_event_loop *loop;
-	const struct gn_postgres_plan *plan;
+	const struct gn_database_plan *plan;
 	struct server *servers;
 	uint64_t cas_text; /* the hash of the first text that a cas has returned, or 0 */
 	bool has_inserted; /* an INSERT of a value has reported a row */
@@ -316,7 +316,7 @@ static void take_comparison(struct sql_exchange *q, PGresult *result)
 /* An INSERT also reports no row if a trigger or a rule has stored that row elsewhere. */
 static void take_change(struct sql_exchange *q, const char *tag, bool has_changed)
 {
-	struct gn_postgres_pool *pool = q->server->pool;
+	struct pool *pool = q->server->pool;
 	const bool inserts = !strncmp(tag, "INSERT", strlen("INSERT"));
 
 	if (has_changed)
@@ -389,7 +389,7 @@ static bool receive(struct sql_exchange *q)
 
 /* ---- connecting ---- */
 
-static PGconn *start_connecting(const struct gn_postgres_plan *plan, const char *host, const char *address)
+static PGconn *start_connecting(const struct gn_database_plan *plan, const char *host, const char *address)
 {
 	char port[8];
 	/* The user's files must not affect a run, and Kerberos would block. */
@@ -691,7 +691,7 @@ static void on_dispatch(struct gn_timer *timer)
 	}
 }
 
-static struct server *find_server(struct gn_postgres_pool *pool, const char *host)
+static struct server *find_server(struct pool *pool, const char *host)
 {
 	struct server *s = pool->servers;
 
@@ -716,7 +716,7 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	const char *operation = gn_variable(variables, "OPERATION");
 	GN_CLEANUP(gn_free_p) char *host = gn_template_expand(plan->host, variables);
 
-	q->server = find_server(e->x->o.session->pool, host);
+	q->server = find_server(e->x->o.session->pools[GN_EXCHANGE_SQL], host);
 	for (gn_strv name = plan->parameters; name && *name; name++)
 		q->parameters[q->n_parameters++] = gn_strdup(gn_variable(variables, *name));
 	q->is_read = operation && !strcmp(operation, "read");
@@ -793,13 +793,14 @@ static void open_pool(struct gn_exchanger *x)
 {
 	struct gn_session *s = x->o.session;
 
-	if (s->pool)
+	if (s->pools[GN_EXCHANGE_SQL])
 		return;
-	s->pool = gn_alloc(1, sizeof(*s->pool));
-	*s->pool = (struct gn_postgres_pool){ .s = s, .loop = x->o.loop, .plan = x->o.plan->postgres };
+	struct pool *pool = s->pools[GN_EXCHANGE_SQL] = gn_alloc(1, sizeof(*pool));
+
+	*pool = (struct pool){ .s = s, .loop = x->o.loop, .plan = x->o.plan->database };
 	clear_environment();
 	/* A socket that does not exist ends this attempt as soon as libpq has accepted the options. */
-	PGconn *pg = start_connecting(s->pool->plan, NO_FILE, NULL);
+	PGconn *pg = start_connecting(pool->plan, NO_FILE, NULL);
 	const char *message = pq.PQerrorMessage(pg);
 
 	if (!strstr(message, NO_FILE "/.s.PGSQL"))
@@ -808,10 +809,24 @@ static void open_pool(struct gn_exchanger *x)
 	pq.PQfinish(pg);
 }
 
+/* The detail of an error begins with its SQLSTATE. */
+static bool is_duplicate(const char *detail)
+{
+	GN_CLEANUP(gn_free_p) char *state = gn_strndup(detail, strcspn(detail, ":"));
+
+	return gn_has_word("23505 42701 42710 42723 42P04 42P06 42P07", state);
+}
+
+static bool is_malformed(const char *detail)
+{
+	return !strncmp(detail, "42", 2);
+}
+
 const struct gn_transport gn_postgres_transport = {
 	.size = sizeof(struct sql_exchange),
 	.limits = GN_SOCKET_LIMITS,
 	.load = load,
+	.dialect = { "SELECT 1", "SHOW transaction_read_only", "^off", is_duplicate, is_malformed },
 	.open = open_pool,
 	.start = start,
 	.on_timeout = on_timeout,

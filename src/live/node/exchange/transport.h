@@ -26,7 +26,8 @@ struct gn_transfer {
 struct gn_transport {
 	size_t size; /* of the struct for an exchange */
 	struct gn_exchange_limits limits;
-	bool has_environment; /* $NAME, $IP and $INDEX are environment variables, and are not replaced */
+	struct gn_dialect dialect; /* of a database */
+	bool has_environment;	   /* $NAME, $IP and $INDEX are environment variables, and are not replaced */
 	/* Optional: load a library; see gn_exchange_load(). */
 	int (*load)(struct gn_err *err);
 	/* Optional: create x->state, which lasts as long as the process. */

@@ -80,9 +80,8 @@ static void remember(struct gn_client *c, const struct gn_client_record *r)
 			(struct gn_acknowledgment){ r->latency, r->number, r->target, false };
 }
 
-void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
-			enum gn_workload_function function, const struct gn_exchange_result *result,
-			gn_time now)
+void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum gn_op_function function,
+			const struct gn_exchange_result *result, gn_time now)
 {
 	const uint32_t number = (uint32_t)tag;
 	struct gn_client_record r = { .type = GN_CLIENT_REQUEST,
@@ -115,8 +114,8 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
 
 static void on_done(void *context, uint64_t tag, const struct gn_exchange_result *result)
 {
-	gn_client_complete(context, tag, gn_client_target(context, gn_failovers_of(tag)), GN_WORKLOAD_ADD,
-			   result, gn_now());
+	gn_client_complete(context, tag, gn_client_target(context, gn_failovers_of(tag)), GN_OP_ADD, result,
+			   gn_now());
 }
 
 static void send_request(struct gn_client *c, uint32_t number, gn_dur lateness)

@@ -78,7 +78,7 @@ struct gn_client_record {
 	struct {
 		gn_time t; /* since the start of the run */
 		uint32_t round;
-		uint8_t function; /* enum gn_workload_function; a workload's request has it too */
+		uint8_t function; /* enum gn_op_function; a workload's request has it too */
 		char expected[GN_VALUE_TEXT_SIZE];
 	} operation;
 	char text[GN_DETAIL_TEXT + 56];
@@ -158,9 +158,8 @@ int gn_client_exchanger(struct gn_client *c, struct gn_exchanger_options o, stru
 
 /* Report the @result that the request of the timetable with @tag had at the time @now, and fail over if need
  * be. */
-void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target,
-			enum gn_workload_function function, const struct gn_exchange_result *result,
-			gn_time now);
+void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum gn_op_function function,
+			const struct gn_exchange_result *result, gn_time now);
 
 /* The variables of one request. The struct must not be moved. */
 struct gn_request_variables {

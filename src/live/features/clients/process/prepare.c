@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* What a client does before time zero: it waits for its driver, and prepares its database. */
-#include <string.h>
-
 #include "live/features/clients/process/client.h"
 
 #define RETRY_DELAY (100 * GN_MSEC)
@@ -11,6 +9,7 @@
 struct statement {
 	struct gn_client *c;
 	struct gn_exchange_plan plan;
+	const struct gn_dialect *dialect;
 	struct gn_exchanger *x;
 	struct gn_exchange_result result; /* without the reply */
 };
@@ -18,15 +17,6 @@ struct statement {
 static void on_done(void *context, uint64_t tag GN_UNUSED, const struct gn_exchange_result *result)
 {
 	((struct statement *)context)->result = *result;
-}
-
-/* Return whether the @detail of an error has the SQLSTATE of an object or a row that exists already. Another
- * client has then created it, or an attempt whose reply was lost. */
-static bool is_duplicate(const char *detail)
-{
-	GN_CLEANUP(gn_free_p) char *state = gn_strndup(detail, strcspn(detail, ":"));
-
-	return gn_has_word("23505 42701 42710 42723 42P04 42P06 42P07", state);
 }
 
 /* Run @sql on one target after another, until it succeeds. After the time @until, each target
@@ -41,11 +31,11 @@ static bool execute(struct statement *s, const char *sql, gn_time until)
 		gn_client_start(c, s->x, 0, 0, gn_now() + GN_MAX(c->plan->timeout, ATTEMPT_MIN));
 		while (gn_exchanger_in_flight(s->x))
 			gn_event_loop_run_once(&c->loop, GN_NEVER);
-		if (!s->result.outcome || is_duplicate(detail))
+		/* A duplicate comes from another client, or from an attempt whose reply was lost. */
+		if (!s->result.outcome || s->dialect->is_duplicate(detail))
 			return true;
 		c->failovers++;
-		/* Class 42 has the errors in the statement itself. */
-		if (s->result.local || !strncmp(detail, "42", 2))
+		if (s->result.local || s->dialect->is_malformed(detail))
 			return false;
 		if (tried % GN_MAX(c->plan->n_targets, 1u))
 			continue;
@@ -56,36 +46,34 @@ static bool execute(struct statement *s, const char *sql, gn_time until)
 	}
 }
 
-/* A server forks for each connection, so the first requests would look like an outage. */
+/* A server may fork for each connection, so the first requests would look like an outage. */
 static void open_connections(struct statement *s)
 {
 	struct gn_client *c = s->c;
 	const gn_time deadline = gn_now() + ATTEMPT_MIN;
 
-	s->plan.statement = "SELECT 1";
-	for (uint32_t i = 0; i < s->plan.postgres->connections && i * c->plan->interval < WARM_SPAN; i++)
+	s->plan.statement = s->dialect->ping;
+	for (uint32_t i = 0; i < s->plan.database->connections && i * c->plan->interval < WARM_SPAN; i++)
 		gn_client_start(c, s->x, 0, 0, deadline);
 	while (gn_exchanger_in_flight(s->x) || (c->session.connecting && gn_now() < deadline))
 		gn_event_loop_run_once(&c->loop, deadline);
 }
 
-/* Return the first of the client's exchanges that is in SQL and has the variable @name, if given; or NULL. */
-static const struct gn_exchange_plan *find_sql(const struct gn_client_plan *c, const char *name)
+static bool writes_with(const struct gn_client_plan *c, enum gn_transport_kind kind)
 {
 	for (uint32_t i = 0; i < GN_CLIENT_EXCHANGES; i++) {
 		const struct gn_exchange_plan *x = gn_client_exchange(c, i);
 
-		if (x->kind == GN_EXCHANGE_SQL &&
-		    (!name || (x != &c->verify.exchange && gn_exchange_uses(x, name))))
-			return x;
+		if (x->kind == kind && x != &c->verify.exchange && gn_exchange_uses(x, "VALUE"))
+			return true;
 	}
-	return NULL;
+	return false;
 }
 
-static int prepare_database(struct gn_client *c, const struct gn_exchange_plan *sql, struct gn_err *err)
+static int prepare_database(struct gn_client *c, enum gn_transport_kind kind, struct gn_err *err)
 {
-	const struct gn_postgres_plan *postgres = sql->postgres;
-	const gn_time until = *postgres->setup ? gn_now() + postgres->setup_timeout : 0;
+	const struct gn_database_plan *database = c->plan->databases[kind];
+	const gn_time until = *database->setup ? gn_now() + database->setup_timeout : 0;
 	const uint32_t first_target = c->failovers;
 	/* An exchanger lasts as long as the process. */
 	struct statement *s = gn_alloc(1, sizeof(*s));
@@ -99,19 +87,19 @@ static int prepare_database(struct gn_client *c, const struct gn_exchange_plan *
 						.context = s };
 
 	s->c = c;
-	s->plan =
-		(struct gn_exchange_plan){ .kind = GN_EXCHANGE_SQL, .host = sql->host, .postgres = postgres };
+	s->dialect = gn_exchange_dialect(kind);
+	s->plan = (struct gn_exchange_plan){ .kind = kind, .host = database->host, .database = database };
 	const int r = gn_exchanger_new(&o, &s->x, err);
 
-	for (uint32_t i = 0; !r && c->o->instance == c->plan->first && postgres->setup[i]; i++)
-		if (!execute(s, postgres->setup[i], until))
+	for (uint32_t i = 0; !r && c->o->instance == c->plan->first && database->setup[i]; i++)
+		if (!execute(s, database->setup[i], until))
 			return gn_fail(err, -EIO, "statement %u of setup failed (%s: %s)", i + 1,
 				       gn_exchange_outcome_name(s->result.outcome), s->result.detail);
 	c->failovers = first_target;
 	/* A writer that began at a standby would record an outage without a fault. */
-	s->plan.expect = "^off";
-	if (!r && c->plan->n_targets > 1 && find_sql(c->plan, "VALUE") &&
-	    !execute(s, "SHOW transaction_read_only", until))
+	s->plan.expect = s->dialect->writable;
+	if (!r && c->plan->n_targets > 1 && writes_with(c->plan, kind) &&
+	    !execute(s, s->dialect->ask_writable, until))
 		c->failovers = first_target;
 	if (!r)
 		open_connections(s);
@@ -120,9 +108,11 @@ static int prepare_database(struct gn_client *c, const struct gn_exchange_plan *
 
 int gn_client_prepare(struct gn_client *c, struct gn_err *err)
 {
-	const struct gn_exchange_plan *sql = find_sql(c->plan, NULL);
-	const int r = sql && !*c->session.failure ? prepare_database(c, sql, err) : 0;
+	int r = 0;
 
+	for (enum gn_transport_kind kind = 0; !r && !*c->session.failure && kind < GN_TRANSPORT_KINDS; kind++)
+		if (c->plan->databases[kind])
+			r = prepare_database(c, kind, err);
 	while (!r && c->session.is_waiting && !*c->session.failure)
 		gn_event_loop_run_once(&c->loop, GN_NEVER);
 	return r || !*c->session.failure ? r : gn_fail(err, -EIO, "%s", c->session.failure);

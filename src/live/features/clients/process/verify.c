@@ -137,7 +137,7 @@ static void note_empty(struct gn_read_back *b, const struct gn_exchange_result *
 	b->differ |= b->hash && hash != b->hash && !b->plan->found;
 	b->hash = hash;
 	b->unrecognized |= !b->plan->exchange.expect && !b->plan->exchange.resp && !is_empty_json &&
-			   (reply->n || b->plan->exchange.kind < GN_EXCHANGE_DRIVER);
+			   (reply->n || !gn_client_kinds[b->plan->exchange.kind].interprets_replies);
 	snprintf(b->sample, sizeof(b->sample), "%.*s", (int)strcspn(reply->reply, "\r\n"), reply->reply);
 }
 

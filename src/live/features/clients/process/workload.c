@@ -20,7 +20,7 @@ enum { SET_REPLY_MAX = 64 << 20, NOT_FOUND = 404, KEY_TEXT_SIZE = 13 };
 
 /* An operation in flight. Its address is the tag of its exchange. */
 struct operation {
-	enum gn_workload_function function;
+	enum gn_op_function function;
 	uint32_t key, target;
 	uint64_t request; /* the tag for gn_client_complete(), or for a final read the index of the replica */
 	gn_time started;
@@ -81,16 +81,16 @@ static void start(struct gn_workload *w, struct gn_exchanger *x, const struct op
 	struct gn_named_text *v = op->variables.all;
 
 	gn_client_variables_for(w->c, w->n_values, op->target, &op->variables);
-	w->n_values += op->function != GN_WORKLOAD_READ;
+	w->n_values += op->function != GN_OP_READ;
 	snprintf(op->key_text, sizeof(op->key_text), "key%04uk%04u", w->plan->history_id % 10000,
 		 op->key % 10000);
-	if (op->function == GN_WORKLOAD_CAS)
+	if (op->function == GN_OP_CAS)
 		strcpy(op->old, op->is_outdated ? w->seen[op->key].earlier : w->seen[op->key].latest);
-	if (op->function == GN_WORKLOAD_READ)
+	if (op->function == GN_OP_READ)
 		*op->variables.value = '\0';
 	while (v->name)
 		v++;
-	*v++ = (struct gn_named_text){ "OPERATION", gn_workload_function_name(op->function) };
+	*v++ = (struct gn_named_text){ "OPERATION", gn_op_function_name(op->function) };
 	*v++ = (struct gn_named_text){ "KEY", op->key_text };
 	*v = (struct gn_named_text){ "OLD", op->old };
 	op->started = gn_now();
@@ -108,13 +108,13 @@ static uint32_t draw_key(struct gn_rand *rand, uint32_t keys)
 
 /* The multiples of the golden ratio are spread evenly, and never repeat. Independent draws would leave long
  * periods without a read or without a write, in which a check cannot rule out an outage. */
-static enum gn_workload_function draw_function(const struct gn_workload *w, uint32_t number)
+static enum gn_op_function draw_function(const struct gn_workload *w, uint32_t number)
 {
 	const uint32_t golden = 0x9e3779b9;
 	const uint32_t offset =
 		(uint32_t)gn_rand_seed(w->c->o->topology->seed, GN_RAND_WORKLOAD, w->c->o->instance);
 	uint64_t left = (uint64_t)(offset + number * golden) * w->total_weight >> 32;
-	enum gn_workload_function f = 0;
+	enum gn_op_function f = 0;
 
 	while (left >= w->plan->operations[f].weight)
 		left -= w->plan->operations[f++].weight;
@@ -132,10 +132,10 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 		     (uint64_t)w->c->o->instance << 32 | number);
 	op.key = draw_key(&rand, w->plan->keys);
 	op.function = draw_function(w, number);
-	if (!number && plans[GN_WORKLOAD_READ].weight) /* this reveals data from before the run */
-		op.function = GN_WORKLOAD_READ;
-	if (op.function == GN_WORKLOAD_CAS && !*w->seen[op.key].latest)
-		op.function = plans[GN_WORKLOAD_WRITE].weight ? GN_WORKLOAD_WRITE : GN_WORKLOAD_READ;
+	if (!number && plans[GN_OP_READ].weight) /* this reveals data from before the run */
+		op.function = GN_OP_READ;
+	if (op.function == GN_OP_CAS && !*w->seen[op.key].latest)
+		op.function = plans[GN_OP_WRITE].weight ? GN_OP_WRITE : GN_OP_READ;
 	/* Otherwise no comparison of a single client would have to fail. */
 	op.is_outdated = *w->seen[op.key].earlier && !gn_rand_below(&rand, 4);
 	if (plans[op.function].exchange.server != GN_NONE || !w->c->plan->n_targets)
@@ -192,8 +192,8 @@ static void report_doubt(struct gn_workload *w, const char *why, const char *rep
 static bool finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,
 			struct gn_exchange_result *reply, struct gn_reading *ret)
 {
-	const struct gn_reading_options o = { &w->plan->operations[GN_WORKLOAD_READ], op->variables.all,
-					      w->plan->model == GN_WORKLOAD_SET, w->is_proven };
+	const struct gn_reading_options o = { &w->plan->operations[GN_OP_READ], op->variables.all,
+					      w->plan->model->accumulates, w->is_proven };
 	const char *why = "a reply is too long to be read whole; lower the rate or the duration";
 	enum gn_reading_result result = GN_READING_DOUBTFUL;
 
@@ -256,7 +256,7 @@ static enum gn_operation_outcome classify(const struct gn_workload *w, const str
 	if (reply->no_effect)
 		return GN_OPERATION_FAILED;
 	if (reply->rejected)
-		return op->function == GN_WORKLOAD_CAS ? GN_OPERATION_REJECTED : GN_OPERATION_FAILED;
+		return op->function == GN_OP_CAS ? GN_OPERATION_REJECTED : GN_OPERATION_FAILED;
 	if (!reply->outcome && plan->exchange.expect)
 		return GN_OPERATION_OK;
 	if (reply->local || (reply->outcome && reply->outcome != GN_REPLY_UNEXPECTED && !has_exited))
@@ -282,13 +282,13 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 	struct gn_workload *w = context;
 	const gn_time now = gn_now();
 
-	if (op->function == GN_WORKLOAD_READ) {
+	if (op->function == GN_OP_READ) {
 		finish_read(w, op, now, &reply, &reading);
 		note_answer(w, op->target, &reply);
 	} else {
 		const enum gn_operation_outcome outcome = classify(w, op, &reply);
 
-		if (outcome == GN_OPERATION_OK && op->function == GN_WORKLOAD_ADD)
+		if (outcome == GN_OPERATION_OK && op->function == GN_OP_ADD)
 			*GN_APPEND(w->adds, w->n_adds, w->cap_adds) =
 				gn_value_id(op->variables.value, strlen(op->variables.value));
 		else if (outcome == GN_OPERATION_OK)
@@ -304,7 +304,7 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 /* Return for how long the replicas must agree unchanged. */
 static gn_dur settle_time(const struct gn_workload *w)
 {
-	return w->plan->model == GN_WORKLOAD_SET ? GN_MAX(w->plan->final_timeout / 10, GN_SEC) : 0;
+	return w->plan->model->accumulates ? GN_MAX(w->plan->final_timeout / 10, GN_SEC) : 0;
 }
 
 /* Return whether the replicas have answered, agree, and have all acknowledged adds; if not, tell the user. A
@@ -373,7 +373,7 @@ static void end_round(struct gn_workload *w)
  * a timeout. */
 static void continue_round(struct gn_workload *w)
 {
-	const uint32_t most = gn_exchange_limits(w->plan->operations[GN_WORKLOAD_READ].exchange.kind).reads;
+	const uint32_t most = gn_exchange_limits(w->plan->operations[GN_OP_READ].exchange.kind).reads;
 	const gn_dur timeout = GN_MAX(w->c->plan->timeout, w->plan->final_timeout / 4);
 	const uint64_t n = w->plan->n_replicas;
 	struct final_reads *f = &w->final;
@@ -463,8 +463,8 @@ int gn_workload_open(struct gn_client *c, struct gn_err *err)
 {
 	const struct gn_workload_plan *plan = &c->plan->workload;
 	struct gn_workload *w = c->workload = gn_alloc(1, sizeof(*w));
-	struct gn_exchanger_options o = { .reply_max = plan->model == GN_WORKLOAD_SET ? SET_REPLY_MAX
-										      : GN_REPLY_MAX,
+	struct gn_exchanger_options o = { .reply_max =
+						  plan->model->accumulates ? SET_REPLY_MAX : GN_REPLY_MAX,
 					  .on_done = on_done,
 					  .context = w };
 	int r = 0;
@@ -477,7 +477,7 @@ int gn_workload_open(struct gn_client *c, struct gn_err *err)
 		if (plan->operations[f].weight)
 			r = gn_client_exchanger(c, o, &w->exchangers[f], err);
 	}
-	o.plan = &plan->operations[GN_WORKLOAD_READ].exchange;
+	o.plan = &plan->operations[GN_OP_READ].exchange;
 	o.on_done = on_final_read;
 	return r < 0 || !gn_reads_replicas(c->plan, c->o->instance)
 		       ? r
