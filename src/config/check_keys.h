@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The schema and the decoded form of an entry of `checks:` in a topology file. A check is an assertion
- * about the network, such as "h1 reaches h2", that is tested at the end of a run. */
+/* The schema and the decoded form of an entry of `checks:` in a topology file. A check is an assertion about
+ * the network or a service, such as "h1 reaches h2", that is tested at the end of a run. */
 #ifndef GN_CONFIG_CHECK_KEYS_H
 #define GN_CONFIG_CHECK_KEYS_H
 

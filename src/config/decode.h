@@ -5,8 +5,6 @@
 #define GN_CONFIG_DECODE_H
 
 #include "config/keys.h"
-#include "config/shape.h"
-#include "gossipnet/protocol.h"
 
 /*
  * In the YAML tree @root of a topology file, replace each `profile:` key with the link shaping values
@@ -14,6 +12,18 @@
  * are added to the diagnostics of @r.
  */
 void gn_profiles_apply(struct gn_yaml_reader *r, struct gn_yaml *root);
+
+/*
+ * Load the netem delay distribution table that the topology value @f names (such as "normal") into *@ret.
+ * Each table file is read only once. *@ret is NULL for the uniform distribution, which needs no table.
+ * Return: false after reporting an error.
+ */
+bool gn_distribution_decode(struct gn_yaml_reader *r, const struct gn_field *f,
+			    const struct gn_distribution **ret);
+
+/* Load the packet-delivery trace that the topology value @f names into *@ret, which is NULL for "none". Each
+ * file is read only once. Return: false after reporting an error. */
+bool gn_trace_decode(struct gn_yaml_reader *r, const struct gn_field *f, const struct gn_trace **ret);
 
 /* Return the file path of the netem delay distribution table that the YAML value @written names, if the
  * table is the user's own: given as a path, or found in the directory $TC_LIB_DIR. Return NULL otherwise. */

@@ -2,7 +2,6 @@
 #include "config/diagnostics.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "util/printable.h"

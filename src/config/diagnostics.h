@@ -6,8 +6,6 @@
 #ifndef GN_CONFIG_DIAGNOSTICS_H
 #define GN_CONFIG_DIAGNOSTICS_H
 
-#include <stdbool.h>
-
 #include "util/arena.h"
 #include "util/err.h"
 

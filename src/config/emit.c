@@ -2,7 +2,6 @@
 /* Serializes a YAML tree in the style of hand-written topologies, with one line for each map in a list. */
 #include "config/yaml.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <yaml.h>
 

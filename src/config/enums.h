@@ -78,8 +78,9 @@ enum gn_disk_mode {
 	GN_DISK_SYNC_ERRORS
 };
 
-/* What a power loss does to the changes of files that were not synced. */
 enum gn_disk_kind { GN_DISK_MODEL, GN_DISK_EXT4, GN_DISK_XFS };
+
+/* What a power loss does to the changes of files that were not synced. */
 enum gn_data_loss { GN_LOSE_NOTHING, GN_LOSE_WRITES, GN_LOSE_SECTORS, GN_LOSE_METADATA };
 
 enum gn_lan_kind { GN_LAN_DIRECT, GN_LAN_ETHERNET };

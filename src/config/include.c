@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Reads YAML files, follows their `include:` keys and merges the results into one tree. It also opens the
- * other files that a topology names.
- */
-#include <stdio.h>
+/* Reads the files of a topology: follows `include:` and merges the YAML into one tree, and opens the files
+ * that keys name. */
 #include <string.h>
 #include <sys/stat.h>
 
 #include "config/scalar.h"
-#include "config/yaml.h"
 #include "util/text.h"
 
 enum { INCLUDE_DEPTH_MAX = 16 };
@@ -267,8 +263,7 @@ struct gn_yaml *gn_yaml_read_file(struct gn_yaml_reader *r, const char *path)
 	return read_path(r, path, NULL);
 }
 
-/* Opens the non-YAML files that a topology refers to, such as delay distribution tables and overlay edge
- * lists. */
+/* ---- other files, such as delay tables and edge lists ---- */
 
 bool gn_yaml_read_named(struct gn_yaml_reader *r, const struct gn_yaml *named, const char *path, size_t max,
 			char **ret_text, size_t *ret_size)

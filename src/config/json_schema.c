@@ -2,7 +2,6 @@
 /* Generates a JSON Schema (draft 2020-12) from the key tables, so that editors can validate topology
  * files. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/key_support.h"
@@ -365,7 +364,6 @@ static void write_required(FILE *f, const struct gn_schema *s, unsigned graph, i
 		fprintf(f, "]");
 }
 
-/* Write the keys that each graph model requires. */
 static void write_models(FILE *f, const struct gn_schema *s, int indent)
 {
 	const struct gn_key *graph = &s->keys[0];

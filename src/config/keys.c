@@ -23,10 +23,10 @@ static const char *const metrics[] = { "hops", "delay", NULL };
 static const char *const lans[] = { "direct", "ethernet", NULL };
 static const char *const routings[] = { "static", "manual", "ospf", NULL };
 static const char *const stps[] = { "false", "true", "rstp", NULL };
-static const char *const logs[] = { "arrivals", "calls", "first", "coverage", NULL };
-static const char *const congestion_controls[] = { "cubic", "reno", NULL };
-static const char *const clocks[] = { "periodic", "poisson", "rounds", NULL };
-static const char *const overlays[] = {
+const char *const gn_log_names[] = { "arrivals", "calls", "first", "coverage", NULL };
+const char *const gn_congestion_control_names[] = { "cubic", "reno", NULL };
+const char *const gn_clock_names[] = { "periodic", "poisson", "rounds", NULL };
+const char *const gn_overlay_names[] = {
 	"full",		  "ring",     "grid",	    "k-regular", "erdos-renyi", "barabasi-albert",
 	"watts-strogatz", "chung-lu", "neighbours", "file",	 "k-out",	NULL,
 };
@@ -599,7 +599,7 @@ static const struct gn_key gossip_keys[] = {
 	{ "period", "interval between two gossip rounds of a node", GN_TYPE_DURATION, FIELD(gn_raw_gossip, period),
 	  .min = GN_USEC, .max = 3600 * GN_SEC, .value = "200ms", .synonyms = "interval every gossip_interval probe_interval" },
 	{ "clock", "timing of rounds; periodic: random phase per node; poisson: random intervals with mean period; rounds: "
-	  "synchronous (simulator only)", GN_TYPE_CHOICE, FIELD(gn_raw_gossip, clock), .choices = clocks,
+	  "synchronous (simulator only)", GN_TYPE_CHOICE, FIELD(gn_raw_gossip, clock), .choices = gn_clock_names,
 	  .value = "periodic", .support = &sim_rounds },
 	{ "forget", "rule for when a node stops forwarding an event", GN_TYPE_FORGET, FIELD(gn_raw_gossip, forget),
 	  .max = 255, .inner = &gn_forget_schema, .default_note = "never" },
@@ -607,7 +607,7 @@ static const struct gn_key gossip_keys[] = {
 	{ "port", "port of the gossip processes: UDP, and for memberlist and streams also TCP", GN_TYPE_UINT, FIELD(gn_raw_gossip, port), .min = 1024,
 	  .max = 65535, .value = "61946", .shadowable = true, .synonyms = "bind_port", .support = &no_sockets },
 	{ "congestion_control", "congestion control algorithm of the TCP streams between members", GN_TYPE_CHOICE,
-	  FIELD(gn_raw_gossip, congestion_control), .choices = congestion_controls, .value = "cubic", .shadowable = true,
+	  FIELD(gn_raw_gossip, congestion_control), .choices = gn_congestion_control_names, .value = "cubic", .shadowable = true,
 	  .synonyms = "cc cca congestion tcp_congestion_control" },
 	{ "spare_events",
 	  "number of events that programs and users can publish at run time, in addition to those in the file",
@@ -617,7 +617,7 @@ static const struct gn_key gossip_keys[] = {
 	  GN_TYPE_REFERENCES, FIELD(gn_raw_gossip, join), .default_note = "every member knows all others from the start",
 	  .shadowable = true, .synonyms = "retry_join start_join seeds seed_nodes" },
 	{ "overlay", "overlay graph that determines which peers a node may contact", GN_TYPE_CHOICE,
-	  FIELD(gn_raw_gossip, overlay), .choices = overlays, .value = "full" },
+	  FIELD(gn_raw_gossip, overlay), .choices = gn_overlay_names, .value = "full" },
 	{ "memory", "never choose the same peer twice in a row if there is another", GN_TYPE_BOOL,
 	  FIELD(gn_raw_gossip, memory), .max = 1, .value = "false" },
 	{ "degree",
@@ -820,7 +820,7 @@ static const struct gn_key topology_keys[] = {
 	  GN_TYPE_CHOICE, FIELD(gn_raw_topology, until), .choices = untils, .value = "duration" },
 	{ "log", "what to record; arrivals: every arrival of an event; calls: also every gossip exchange; first: only "
 	  "first arrivals; coverage: only the coverage curve of each event (simulator only)", GN_TYPE_CHOICE,
-	  FIELD(gn_raw_topology, log), .choices = logs, .value = "arrivals", .support = &sim_coverage },
+	  FIELD(gn_raw_topology, log), .choices = gn_log_names, .value = "arrivals", .support = &sim_coverage },
 	{ "capture", "capture packets, including those that links drop, to packets.pcapng in the result directory",
 	  GN_TYPE_BOOL, FIELD(gn_raw_topology, capture), .max = 1, .inner = &gn_capture_schema, .value = "false",
 	  .synonyms = "pcap sniff tcpdump" },
@@ -881,23 +881,3 @@ static const struct gn_key topology_keys[] = {
 const struct gn_schema gn_topology_schema =
 	GN_SCHEMA("a topology", topology_keys, gn_raw_topology, "{nodes: [{name: h1}, {name: h2}]}");
 /* clang-format on */
-
-const char *gn_log_name(size_t i)
-{
-	return logs[i];
-}
-
-const char *gn_congestion_control_name(size_t i)
-{
-	return congestion_controls[i];
-}
-
-const char *gn_clock_name(size_t i)
-{
-	return clocks[i];
-}
-
-const char *gn_overlay_name(size_t i)
-{
-	return overlays[i];
-}

@@ -302,14 +302,9 @@ extern const struct gn_schema gn_pair_schema;	  /* a value of `network.matrix` *
 extern const struct gn_schema gn_generate_schema; /* an entry of `generate:` */
 extern const struct gn_schema gn_action_schema;	  /* an entry of `schedule:` */
 
-/* Return the keyword for the @i-th value of the topology key `log:`, or NULL after the last value. */
-const char *gn_log_name(size_t i);
-/* Return the keyword for the @i-th value of the topology key `clock:`, or NULL after the last value. */
-const char *gn_clock_name(size_t i);
-/* Return the keyword for an enum gn_congestion_control, which is also the algorithm's name in Linux. */
-const char *gn_congestion_control_name(size_t i);
-/* Return the keyword for the @i-th value of the topology key `overlay:`, or NULL after the last value. */
-const char *gn_overlay_name(size_t i);
+/* The keywords of four keys, each list ending with NULL. Linux has the same names for congestion control. */
+extern const char *const gn_log_names[], *const gn_clock_names[], *const gn_overlay_names[];
+extern const char *const gn_congestion_control_names[];
 
 /* The keyword for the uniform delay distribution, which needs no table file. */
 #define GN_UNIFORM "uniform"

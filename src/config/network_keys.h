@@ -5,8 +5,7 @@
 
 #include "config/keys.h"
 
-/* Schemas and decoded forms of the topology file keys that configure ports, interfaces, port forwarding,
- * DHCP and routes. These keys require `lan: ethernet`, the mode that emulates ordinary Ethernet LANs. */
+/* ---- `lan: ethernet` ---- */
 
 #define GN_VLAN_MAX 4094 /* IEEE 802.1Q, table 9-2 */
 
@@ -42,7 +41,7 @@ static inline bool gn_raw_route_fails_over(const struct gn_raw_route *r)
 
 extern const struct gn_schema gn_port_schema, gn_interface_schema, gn_dhcp_schema, gn_route_schema;
 
-/* The decoded forms of the maps under the topology key `regions`. */
+/* ---- `regions:` ---- */
 
 struct gn_raw_regions {
 	struct gn_raw raw;
@@ -56,7 +55,7 @@ struct gn_raw_region {
 
 extern const struct gn_schema gn_regions_schema, gn_region_schema;
 
-/* The keys of an entry of `networks:`, at the top level of a topology and in a node. */
+/* ---- `networks:`, at the top level and in a node ---- */
 
 struct gn_raw_net {
 	struct gn_raw raw;

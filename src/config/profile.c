@@ -5,7 +5,6 @@
  * including the resolved topology file, never see a profile.
  */
 #include <dirent.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/decode.h"

@@ -3,7 +3,6 @@
 
 #include <math.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/keys.h"
@@ -147,16 +146,16 @@ bool gn_shape_is_correlated(const struct gn_shape *s)
 	return s->correlation_ppm && !s->distribution && s->jitter > gn_shape_correlated_above(s);
 }
 
+/* ---- validation ---- */
+
 struct check {
 	const struct gn_shape *s;
 	gn_shape_conflict_fn *on_conflict;
 	void *context;
 };
 
-static void report_conflict(const struct check *c, enum gn_shape_field field, const char *fmt, ...)
-	GN_PRINTF(3, 4);
-
-static void report_conflict(const struct check *c, enum gn_shape_field field, const char *fmt, ...)
+static GN_PRINTF(3, 4) void report_conflict(const struct check *c, enum gn_shape_field field, const char *fmt,
+					    ...)
 {
 	char text[256];
 	va_list ap;
@@ -294,7 +293,6 @@ void gn_shape_check(const struct gn_shape *s, uint32_t written, gn_shape_conflic
 	check_dependencies(&c, written);
 }
 
-/* Keep only the first error. */
 static void keep_first(void *context, enum gn_shape_field field, const char *message)
 {
 	struct gn_err *first = context;
@@ -315,7 +313,7 @@ int gn_shape_revalidate(struct gn_shape *s, uint32_t fields, struct gn_err *err)
 	return 0;
 }
 
-/* Computes the long-term loss rate of each of netem's loss models. */
+/* ---- the long-term loss rate of netem's loss models ---- */
 
 #define ONE 1e6 /* ppm */
 

@@ -4,12 +4,7 @@
 #ifndef GN_CONFIG_SHAPE_H
 #define GN_CONFIG_SHAPE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "config/trace.h"
-#include "util/err.h"
-#include "util/time.h"
 
 /* A netem delay distribution table, from iproute2 (normal, pareto, ...) or from the user. Entry i is the
  * deviation from the mean delay at quantile (i + 1/2) / n, in units of 1/8192 of the jitter. */

@@ -8,9 +8,6 @@
 #ifndef GN_CONFIG_TRACE_H
 #define GN_CONFIG_TRACE_H
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/err.h"
 #include "util/time.h"
 

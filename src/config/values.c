@@ -5,18 +5,13 @@
  */
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "config/decode.h"
-#include "config/keys.h"
 #include "config/network_keys.h"
 #include "config/program_keys.h"
 #include "config/scalar.h"
 #include "config/selector_keys.h"
 #include "util/printable.h"
-
-/* Looks up keys in a schema and explains unknown keys with a hint at the intended one. */
 
 const struct gn_key *gn_key_find(const struct gn_schema *s, const char *name)
 {
@@ -821,40 +816,4 @@ void gn_schema_walk_as(const struct gn_schema *s, const struct gn_yaml *root, vo
 	struct walk w = { .arena = arena, .diag = diag };
 
 	walk_map(&w, s, root, ret);
-}
-
-/* Looks up and formats the parameters that a gossip protocol defines. */
-
-const struct gn_parameter *gn_parameter_find(const struct gn_protocol *q, const char *name)
-{
-	for (uint32_t i = 0; i < q->n_parameters; i++) {
-		if (!strcmp(q->parameters[i].name, name))
-			return &q->parameters[i];
-	}
-	return NULL;
-}
-
-const char *gn_parameter_text(const struct gn_parameter *k, int64_t value, char buf[GN_PARAMETER_TEXT])
-{
-	const char *sign = value < 0 ? "-" : "";
-	uint64_t size = value < 0 ? -(uint64_t)value : (uint64_t)value;
-	char text[GN_UNIT_TEXT];
-
-	switch (k->type) {
-	case GN_PARAMETER_WHOLE:
-	case GN_PARAMETER_MESSAGE:
-		snprintf(buf, GN_PARAMETER_TEXT, "%" PRIi64, value);
-		return buf;
-	case GN_PARAMETER_DECIMAL:
-		snprintf(buf, GN_PARAMETER_TEXT, "%s%s", sign,
-			 gn_unit_format(GN_QUANTITY_DECIMAL, size, text));
-		return buf;
-	case GN_PARAMETER_DURATION:
-		return gn_unit_format(GN_QUANTITY_DURATION, size, buf);
-	case GN_PARAMETER_CHOICE:
-		return k->choices[value];
-	case GN_PARAMETER_SWITCH:
-		return value ? "true" : "false";
-	}
-	return "";
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds and edits YAML trees, parses YAML into them with libyaml, and explains syntax errors. */
+/*
+ * Builds YAML trees, by editing or from libyaml's event stream. Unlike libyaml's document API, events allow
+ * depth and size to be checked during parsing, and aliases to be rejected before they are expanded.
+ */
 #include "config/yaml.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 #include <yaml.h>
 
@@ -120,7 +121,7 @@ void gn_yaml_warn(struct gn_yaml_reader *r, struct gn_location at, const char *f
 	r->warnings[r->n_warnings++] = gn_arena_format(r->arena, "%s", escaped);
 }
 
-/* Translates libyaml's syntax errors into messages that explain how to fix the file. */
+/* ---- syntax errors ---- */
 
 enum { GN_SYNTAX_TEXT = 160 };
 
@@ -212,8 +213,7 @@ static const char *syntax_explain(const yaml_parser_t *y, const char *text, size
 	return message ? message : problem;
 }
 
-/* Builds the YAML tree from libyaml's event stream. Using events instead of libyaml's document API allows
- * depth and size to be checked during parsing, and aliases to be rejected before they are expanded. */
+/* ---- parsing ---- */
 
 /* A topology nests about five levels deep, with about twenty keys per map. These limits bound the cost of
  * malicious input. */

@@ -4,7 +4,6 @@
 #ifndef GN_CONFIG_YAML_H
 #define GN_CONFIG_YAML_H
 
-#include <stdio.h>
 #include <sys/types.h>
 
 #include "config/diagnostics.h"

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Checks registers, each key by itself. The cheap rules come first: a read of a value that nobody wrote, or
- * a stale read, already disproves linearizability and makes the clearest witness. Otherwise the zones decide
- * if values are unique, and the search if they are not.
+ * Checks registers, each key by itself. The cheap rules come first: a read of a value that nobody wrote, or a
+ * stale read, already disproves linearizability and makes the clearest witness. Otherwise the zones decide if
+ * values are unique, and the search if they are not. Clients write unique values, so that a read names its
+ * write.
  */
 #include "history/key.h"
 

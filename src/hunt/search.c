@@ -10,7 +10,7 @@
 #include "hunt/kinds.h"
 #include "store/gaps.h"
 #include "store/tree.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/log.h"
 #include "util/printable.h"
 

@@ -13,7 +13,7 @@
 #include "live/node/faults/clock/tracer.h"
 #include "live/process/cgroups.h"
 #include "topo/client.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "topo/hunt.h"
 #include "topo/load/load.h"
 #include "topo/states.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * A deposal is justified if faults disturbed the leader or its majority just before it, and needless if they
- * have spared both since the cluster was last healthy. Between the two, the record proves nothing: a node
- * that raised its term while the majority was disturbed deposes the leader whenever it returns, even in Raft
- * with pre-vote.
+ * Counts the needless elections. A deposal is justified if faults disturbed the leader or its majority just
+ * before it, and needless if they have spared both since the cluster was last healthy. Between the two, the
+ * record proves nothing: a node that raised its term while the majority was disturbed deposes the leader
+ * whenever it returns, even in Raft with pre-vote.
  */
 #include "metrics/elections.h"
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* What the records of a run prove: the bounds of its clients' metrics, and whether its clients are served and
- * its states agree at the end. gossipnet-service(7) has the definitions. Call gn_run_derive_missing() first.
+/*
+ * What the records of a run prove: the bounds of its clients' metrics, whether its clients are served and its
+ * states agree at the end, and which gaps put that in doubt. gossipnet-service(7) has the definitions. Call
+ * gn_run_derive_missing() first.
  */
 #ifndef GN_METRICS_EVIDENCE_H
 #define GN_METRICS_EVIDENCE_H

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/addresses.h"
 
-#include <stdlib.h>
-
-#include "util/util.h"
-
 static int compare(const void *a, const void *b)
 {
 	return gn_ip_compare(a, b); /* ip is the first member */

@@ -5,8 +5,6 @@
 
 #include "topo/ethernet.h"
 
-/* A lookup table from the IP addresses in a topology to the nodes that have them. */
-
 struct gn_owner {
 	struct gn_ip ip;
 	uint32_t node;
@@ -19,9 +17,6 @@ struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n);
 /* Return the node that owns @ip, or GN_NONE. */
 uint32_t gn_owners_find(const struct gn_owner *owners, uint32_t n, const struct gn_ip *ip);
 
-/* Lookup of the layer 2 network (broadcast domain, LAN and VLAN) that each interface of a host or router
- * is connected to. A node's interfaces are numbered from 0, starting with the ends of its links. */
-
 /* The layer 2 network that an interface is connected to. */
 struct gn_attachment {
 	uint32_t index;	  /* kernel interface index */
@@ -31,7 +26,7 @@ struct gn_attachment {
 };
 
 /* Store in @ret the broadcast domain, LAN and VLAN that the @k-th interface of @node is connected to.
- * Return false if the node has no such interface. */
+ * The ends of its links come first. Return false if the node has no such interface. */
 bool gn_attachment_of(const struct gn_topology *t, uint32_t node, uint32_t k, struct gn_attachment *ret);
 
 #endif

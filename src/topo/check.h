@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* One validated entry of `checks:` in a topology file: an assertion about the network, such as "h1 reaches
- * h2", that is tested at the end of a run. The topology owns this data. */
+/* One validated entry of `checks:` in a topology file: an assertion about the network or a service, such as
+ * "h1 reaches h2", that is tested at the end of a run. The topology owns this data. */
 #ifndef GN_TOPO_CHECK_H
 #define GN_TOPO_CHECK_H
 

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Cables do not follow the great circle between every two cities: for example, traffic between Europe and
- * East Asia goes around Asia or across America. The model therefore assigns each city to basins, which are
- * areas that cables cross directly. A route consists of great circles within basins, and changes basins at
- * hubs.
+ * Estimates the delays between the built-in cities. Cables do not follow the great circle between every two
+ * cities: for example, traffic between Europe and East Asia goes around Asia or across America. The model
+ * therefore assigns each city to basins, which are areas that cables cross directly. A route consists of
+ * great circles within basins, and changes basins at hubs.
  */
 #include "topo/cities.h"
 
 #include <ctype.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/enums.h"

@@ -145,7 +145,6 @@ static bool parse_question(const uint8_t *query, size_t n, struct question *ret)
 	return true;
 }
 
-/* Return whether @name is the reverse name of @ip. */
 static bool is_reverse_of(const char *name, const struct gn_ip *ip)
 {
 	char text[80];

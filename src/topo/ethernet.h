@@ -215,8 +215,6 @@ const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
 /* Return whether any node has an interface of the given type. */
 bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);
 
-/* Helpers that derive the configuration of DHCP, DNS and OSPF services from a planned topology. */
-
 /* Iterate over the interfaces of all hosts and routers, node by node. Pass NULL as @i to get the first
  * interface. Return NULL after the last one. */
 const struct gn_interface *gn_next_interface(const struct gn_topology *t, const struct gn_interface *i);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/graph.h"
 
-#include <errno.h>
-
 #include "gossipnet/protocol.h"
 #include "util/util.h"
 
@@ -557,16 +555,7 @@ int gn_graph_make(const struct gn_graph_spec *spec, struct gn_rand *rand, struct
 	return -EINVAL;
 }
 
-/*
- * The Chung-Lu random graph model (PNAS 99(25), 2002), with Poisson edge counts as in Norros and Reittu
- * (Adv. Appl. Prob. 38(1), 2006).
- *
- * Edges arrive as a Poisson process with total mean W / 2. Each edge draws its two ends independently,
- * vertex i with probability w_i / W. Splitting the process by endpoints gives independent Poisson counts:
- * the unordered pair i, j can be drawn in two orders, so its mean is (W / 2) 2 (w_i / W) (w_j / W) = w_i
- * w_j / W. The distribution is therefore exact, and the time is linear in vertices and edges. Self-loops
- * are drawn and discarded.
- */
+/* ---- Chung-Lu and k-out graphs ---- */
 
 #define ONE_Q32 (UINT64_C(1) << 32)
 
@@ -650,6 +639,16 @@ static int draw_edges(const struct column *table, uint32_t n, uint64_t mean_q32,
 	return r;
 }
 
+/*
+ * The Chung-Lu random graph model (PNAS 99(25), 2002), with Poisson edge counts as in Norros and Reittu
+ * (Adv. Appl. Prob. 38(1), 2006).
+ *
+ * Edges arrive as a Poisson process with total mean W / 2. Each edge draws its two ends independently,
+ * vertex i with probability w_i / W. Splitting the process by endpoints gives independent Poisson counts:
+ * the unordered pair i, j can be drawn in two orders, so its mean is (W / 2) 2 (w_i / W) (w_j / W) = w_i
+ * w_j / W. The distribution is therefore exact, and the time is linear in vertices and edges. Self-loops
+ * are drawn and discarded.
+ */
 int gn_graph_make_chung_lu(const struct gn_chung_lu *model, struct gn_rand *rand, struct gn_edges *ret)
 {
 	uint32_t n = model->nodes;
@@ -676,7 +675,6 @@ int gn_graph_make_chung_lu(const struct gn_chung_lu *model, struct gn_rand *rand
 
 /* The random k-out graph. Each vertex draws its targets with Floyd's algorithm (Bentley and Floyd, CACM
  * 30(9), 1987), which needs one random number per target. */
-
 int gn_graph_make_k_out(uint32_t nodes, uint32_t degree, struct gn_rand *rand, struct gn_edges *ret)
 {
 	if ((uint64_t)nodes * degree > ret->max)

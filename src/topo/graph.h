@@ -7,8 +7,6 @@
 #ifndef GN_TOPO_GRAPH_H
 #define GN_TOPO_GRAPH_H
 
-#include <stdbool.h>
-
 #include "config/keys.h"
 #include "util/rand.h"
 

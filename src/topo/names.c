@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/names.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "topo/topology.h"

@@ -2,11 +2,12 @@
 /*
  * The plan of `networks:`, which behave like Docker's bridge networks.
  *
- * A node has one link per network, to a router: that of its region, or else the network's own. The router
+ * * A node has one link per network, to a router: that of its region, or else the network's own. The router
  * joins the links of a network in a bridge, which has the gateway address and carries broadcasts; VXLAN
  * extends the bridge to the other regions. All unicast packets are routed, through the gateway and from there
  * by host routes. A node therefore needs one permanent neighbor entry per network, and no ARP or neighbor
- * discovery crosses a link. The result is an ordinary Ethernet topology; see ethernet/networks.c.
+ * discovery crosses a link: 500 nodes need 1000 entries instead of 250,000. The result is an ordinary
+ * Ethernet topology; see ethernet/networks.c.
  */
 #ifndef GN_TOPO_NETWORKS_H
 #define GN_TOPO_NETWORKS_H

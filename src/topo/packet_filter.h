@@ -3,9 +3,6 @@
 #ifndef GN_TOPO_PACKET_FILTER_H
 #define GN_TOPO_PACKET_FILTER_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "util/err.h"
 
 struct gn_packet_filter;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/paths.h"
 
-#include <stdlib.h>
-
 /* A node with fewer routes than this gets no lookup table; its routes are searched linearly. */
 #define MIN_TABLE_ROUTES 16
 

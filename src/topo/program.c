@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Lookups in the settings of programs: health, dependencies, environment and sysctls. */
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "topo/topology.h"

@@ -4,11 +4,17 @@
 #ifndef GN_TOPO_PROGRAM_H
 #define GN_TOPO_PROGRAM_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "config/enums.h"
 #include "util/time.h"
+
+/* The faults that can be injected into a node only if its program was started for them. */
+enum gn_preparation {
+	GN_PREPARED_CLOCK = 1,
+	GN_PREPARED_DISK = 2, /* the next two imply it */
+	GN_PREPARED_READS = 4,
+	GN_PREPARED_POWER = 8,
+	GN_PREPARED_PRELOAD = 128, /* clock faults use the preloaded library */
+};
 
 /* A NULL-terminated array of strings, such as the argument vector for exec(). */
 typedef const char *const *gn_strv;

@@ -14,19 +14,11 @@
 #ifndef GN_TOPO_TOPOLOGY_H
 #define GN_TOPO_TOPOLOGY_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-
 #include "config/shape.h"
-#include "config/enums.h"
 #include "gossipnet/protocol.h"
 #include "plugin/plugin.h"
 #include "link/pair.h"
 #include "topo/command.h"
-#include "topo/program.h"
-#include "util/err.h"
 #include "util/time.h"
 
 #define GN_NONE UINT32_MAX
@@ -105,7 +97,7 @@ struct gn_node {
 	/* The switch has `shared: true` and models a shared access network: all links between the switch
 	 * and its hosts and routers have the same rate, and share that bandwidth in each direction. */
 	bool shared;
-	uint8_t prepared; /* mask of enum gn_preparation (topo/clock_disk.h) */
+	uint8_t prepared; /* mask of enum gn_preparation */
 	uint32_t mtu;	  /* default MTU of the node's links; 0 for the kernel's default */
 };
 
@@ -229,9 +221,9 @@ struct gn_action {
 	 * millionths of a CPU or in bytes, where 0 removes the limit. For DOWN, 1 also removes the carrier.
 	 */
 	uint64_t value;
-	/* For CLOCK, DISK, FLIP_BIT and TRUNCATE, the fault (topo/clock_disk.h); NULL if the action ends all
-	 * faults of its kind. */
-	const struct gn_clock_disk_fault *clock_disk;
+	/* Both are NULL if the action ends all faults of its kind. */
+	const struct gn_clock_fault *clock; /* for CLOCK; see topo/clock.h */
+	const struct gn_disk_fault *disk;   /* for DISK, FLIP_BIT and TRUNCATE; see topo/disk.h */
 	const char *process; /* for SIGNAL, the pattern of the processes; NULL for the program */
 	/* For ROLL, the image, command and variables that change; the other members are zero. @value is the
 	 * time to settle. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/variables.h"
 
-#include <string.h>
-
 #include "topo/ethernet.h"
 #include "topo/exchange.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* A file is a sequence of entries, each the invocation or the completion of an operation. */
+/* Reads a history file. A file is a sequence of entries, each the invocation or the completion of an
+ * operation. */
 #include "history/files/jepsen.h"
 
 #include <ctype.h>
 #include <jansson.h>
 #include <string.h>
 
-#include "history/checker.h"
 #include "history/files/order.h"
 
 enum { OPERATIONS_MAX = 10000000, SETS_MAX = 100000, QUOTED_MAX = 40 };

@@ -7,7 +7,7 @@
 #include "live/node/container/container.h"
 #include "live/node/mounts.h"
 #include "live/node/shm.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/mount.h"
 #include "util/printable.h"
 #include "util/proc.h"

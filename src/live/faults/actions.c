@@ -223,7 +223,7 @@ int gn_faults_check_targets(struct gn_live_faults *c, const struct gn_action *a,
 {
 	int r = 0;
 
-	for (uint32_t i = 0; r == 0 && a->clock_disk && !a->ends && i < a->n_targets; i++) {
+	for (uint32_t i = 0; r == 0 && (a->clock || a->disk) && !a->ends && i < a->n_targets; i++) {
 		if (!gn_is_local(c->o.topology, a->targets[i]))
 			continue;
 		if (a->what == GN_ACTION_CLOCK)

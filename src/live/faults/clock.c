@@ -4,7 +4,7 @@
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/clock/tracer.h"
 #include "live/node/faults/setup.h"
-#include "topo/clock_disk.h"
+#include "topo/clock.h"
 #include "util/printable.h"
 #include "util/proc.h"
 
@@ -12,8 +12,8 @@
 #define STEPS_MAX (INT64_C(2 * 3650 * 24 * 3600) * (int64_t)GN_SEC)
 
 struct active {
-	uint32_t number;		  /* gn_action.fault */
-	struct gn_clock_disk_fault fault; /* .step includes what the fault's drift has added so far */
+	uint32_t number;	     /* gn_action.fault */
+	struct gn_clock_fault fault; /* .step includes what the fault's drift has added so far */
 };
 
 struct gn_node_clock {
@@ -58,9 +58,9 @@ static void update_faults(struct gn_node_clock *n, const struct gn_action *a)
 {
 	size_t kept = 0;
 
-	if (a->clock_disk && !a->ends) {
+	if (a->clock && !a->ends) {
 		*GN_APPEND(n->faults, n->n, n->cap) =
-			(struct active){ .number = a->fault, .fault = *a->clock_disk };
+			(struct active){ .number = a->fault, .fault = *a->clock };
 		return;
 	}
 	for (size_t i = 0; i < n->n; i++)
@@ -70,7 +70,7 @@ static void update_faults(struct gn_node_clock *n, const struct gn_action *a)
 }
 
 /* Return the fault that determines the rate of the clocks, or NULL. */
-static struct gn_clock_disk_fault *drifting(const struct gn_node_clock *n)
+static struct gn_clock_fault *drifting(const struct gn_node_clock *n)
 {
 	for (size_t i = n->n; i-- > 0;)
 		if (n->faults[i].fault.sets_drift)
@@ -120,7 +120,7 @@ static void publish_clocks(const struct gn_node_clock *n, gn_dur shift, int64_t 
 
 static void change_clock(struct gn_node_clock *n, const struct gn_action *a, gn_dur shift)
 {
-	struct gn_clock_disk_fault *before = drifting(n);
+	struct gn_clock_fault *before = drifting(n);
 	const int64_t drift_ppm = before ? before->drift_ppm : 0;
 
 	n->settings->sequence++;
@@ -138,7 +138,7 @@ static void change_clock(struct gn_node_clock *n, const struct gn_action *a, gn_
 int gn_faults_check_clock(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			  struct gn_err *err)
 {
-	if (llabs(wall_offset(clock_of(c, node)) + a->clock_disk->step) > STEPS_MAX)
+	if (llabs(wall_offset(clock_of(c, node)) + a->clock->step) > STEPS_MAX)
 		return gn_fail(err, -EINVAL,
 			       "node %s: the steps of its clock add up to more than 7300d; end some "
 			       "with \"for\" or \"clock: normal\"",

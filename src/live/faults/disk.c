@@ -5,11 +5,11 @@
 
 #include "live/disks/disks.h"
 #include "store/disk_damage.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 
 struct active {
 	uint32_t number; /* gn_action.fault */
-	struct gn_clock_disk_fault fault;
+	struct gn_disk_fault fault;
 	struct gn_disk_rule *rule;
 	uint64_t matched, failed; /* the calls that the rule had counted before the fault began */
 	int64_t t;
@@ -34,14 +34,14 @@ static struct gn_node_disk *disk_of(struct gn_live_faults *c, uint32_t node)
 	return &c->disks[node];
 }
 
-static bool affects(const struct gn_clock_disk_fault *f, enum gn_disk_access access)
+static bool affects(const struct gn_disk_fault *f, enum gn_disk_access access)
 {
 	return f->error_ppm[access] || f->delay[access] ||
 	       (access == GN_DISK_WRITE && (f->is_full || f->write_rate_bps));
 }
 
 /* Sum the @counters of the kinds of access that @f affects. */
-static uint64_t count_calls(const struct gn_clock_disk_fault *f, const _Atomic uint64_t *counters)
+static uint64_t count_calls(const struct gn_disk_fault *f, const _Atomic uint64_t *counters)
 {
 	uint64_t n = 0;
 
@@ -97,7 +97,7 @@ static struct gn_disk_rule *find_rule(const struct gn_node_disk *n, const char *
 /* Each setting comes from the most recent fault that has it. */
 static void publish_rule(const struct gn_node_disk *n, struct gn_disk_rule *r)
 {
-	struct gn_clock_disk_fault all = { 0 };
+	struct gn_disk_fault all = { 0 };
 
 	for (const struct active *a = n->faults; a < n->faults + n->n; a++) {
 		if (a->rule != r)
@@ -124,7 +124,7 @@ static void publish_rule(const struct gn_node_disk *n, struct gn_disk_rule *r)
 int gn_faults_check_disk(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			 struct gn_err *err)
 {
-	if (find_rule(disk_of(c, node), a->clock_disk->path))
+	if (find_rule(disk_of(c, node), a->disk->path))
 		return 0;
 	return gn_fail(err, -EINVAL,
 		       "node %s: its disk faults have more than %d paths at once; end some with "
@@ -135,7 +135,7 @@ int gn_faults_check_disk(struct gn_live_faults *c, const struct gn_action *a, ui
 static void begin_fault(struct gn_live_faults *c, struct gn_node_disk *n, const struct gn_action *a,
 			int64_t t)
 {
-	struct active f = { a->fault, *a->clock_disk, find_rule(n, a->clock_disk->path), .t = t };
+	struct active f = { a->fault, *a->disk, find_rule(n, a->disk->path), .t = t };
 
 	f.matched = count_calls(&f.fault, f.rule->matched);
 	f.failed = count_calls(&f.fault, f.rule->failed);
@@ -163,7 +163,7 @@ void gn_faults_change_disk(struct gn_live_faults *c, const struct gn_action *a, 
 	struct gn_clock_disk_settings *s = n->settings;
 	bool has_fault = false;
 
-	if (a->clock_disk && !a->ends)
+	if (a->disk && !a->ends)
 		begin_fault(c, n, a, t);
 	else
 		end_faults(c, node, a->ends ? a->fault : GN_NONE);

@@ -182,7 +182,7 @@ static int damage(struct task *k, struct gn_err *err)
 	gn_rand_init(&d.rand, t->seed + k->c->file_jobs[k->node].count, GN_RAND_DISK,
 		     gn_rand_generation_index(k->node, k->a->entry));
 	if (k->a->what != GN_ACTION_POWER_OFF)
-		return gn_corrupt(&d, directories(n->program, d.expendable), k->a->clock_disk,
+		return gn_corrupt(&d, directories(n->program, d.expendable), k->a->disk,
 				  k->a->what == GN_ACTION_FLIP_BIT, k->when - (gn_now() - k->c->o.began),
 				  err);
 	r = n->program->disk ? 0 : gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
@@ -389,9 +389,8 @@ int gn_faults_corrupt(struct gn_live_faults *c, const struct gn_action *a, uint3
 {
 	for (const gn_time limit = gn_now() + JOB_TIMEOUT; gn_faults_is_wiping(c, node) && gn_now() < limit;)
 		poll(NULL, 0, 1);
-	row->note = a->clock_disk->has_offset
-			    ? "none of its own or expendable files matches and is large enough"
-			    : "none of its own or expendable files matches and has data";
+	row->note = a->disk->has_offset ? "none of its own or expendable files matches and is large enough"
+					: "none of its own or expendable files matches and has data";
 	const int r = gn_faults_await_files(c, node, err) ?: start(c, a, node, err) ?: collect(c, node, row, err);
 
 	return r < 0 ? gn_wrap(err, r, "node %s", c->o.topology->nodes[node].name) : 0;

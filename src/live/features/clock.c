@@ -5,7 +5,6 @@
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/setup.h"
 #include "live/phases/emulation.h"
-#include "topo/clock_disk.h"
 
 static bool has_own_clock(const struct gn_topology *t, uint32_t node)
 {

@@ -9,7 +9,7 @@
 #include "live/phases/emulation.h"
 #include "live/uml/vm.h"
 #include "store/gaps.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/spawn.h"
 
 /* The state of the feature has one of these for each node. */

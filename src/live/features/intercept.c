@@ -9,7 +9,7 @@
 #include "live/faults/clock.h"
 #include "live/node/faults/setup.h"
 #include "live/phases/emulation.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/printable.h"
 #include "util/rand.h"
 #include "util/save.h"

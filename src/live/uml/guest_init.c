@@ -15,7 +15,7 @@
 #include "live/net/rstp.h"
 #include "live/netlink/namespace.h"
 #include "live/shaper/address_keys.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/library.h"
 #include "util/reaper.h"
 #include "util/spawn.h"

@@ -2,10 +2,13 @@
 /*
  * Checks the histories of a run, attributes their anomalies and the lost writes to the faults, and fills the
  * tables consistency, anomaly, witness and read_impact. The checkers know nothing of faults, so this file
- * also decides whether a history is evidence enough about the run.
+ * also decides whether a history is evidence enough about the run. The outcome is stored, so checks, the
+ * summary and hunts agree.
+ *
+ * Missing evidence prevents a pass, but does not hide a violation: load and clock errors only widen the
+ * intervals of operations, and a missing record only removes constraints. Only a history that points to an
+ * error in the setup, such as data from an earlier run, is unjudged as a whole.
  */
-#include <string.h>
-
 #include "history/check.h"
 #include "store/schema.h"
 #include "store/consistency/histories.h"

@@ -5,8 +5,7 @@
 
 #include "topo/ethernet/planning.h"
 
-/* Creates the interfaces of an Ethernet network, and reads their names, their configured addresses and the
- * VLANs of switch ports. */
+/* ---- ports: names, addresses and VLANs ---- */
 
 #define DEVICE_INDEX (UINT32_C(1) << 29) /* above the interface indexes of links and switches */
 enum { ADDRESSES_MAX = 64 };
@@ -208,8 +207,7 @@ void gn_eth_ports(struct gn_eth_planner *ep)
 		check_name(ep, &e->interfaces[k]);
 }
 
-/* Plans `interfaces:` of hosts and routers: VLANs, tunnels and bridges. Each can be stacked on earlier
- * interfaces. */
+/* ---- `interfaces:`: VLANs, tunnels and bridges, each of which can be stacked on earlier ones ---- */
 
 static bool find_type(struct gn_eth_planner *ep, struct gn_interface *i, const struct gn_raw_interface *raw)
 {

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Parses addresses, port numbers and interface names, and finds interfaces by IP address, while an Ethernet
- * network is planned.
- */
+/* What the steps that plan an Ethernet network share: they resolve written addresses, ports and
+ * interfaces. */
 #include <ctype.h>
 #include <string.h>
 
 #include "topo/ethernet/planning.h"
-
-/* Parsers for the IP addresses, MAC addresses, port numbers and interface names in a topology file. */
 
 bool gn_eth_read_ip(struct gn_eth_planner *ep, const char *key, const struct gn_yaml *y, unsigned form,
 		    struct gn_ip *ret)

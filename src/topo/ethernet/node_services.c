@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans DHCP servers, port forwarding, dropped ports, static ARP entries and name servers. */
+/* Plans the network services of nodes: DHCP, port forwarding, dropped ports, static ARP and name servers. */
 #include <string.h>
 
 #include "topo/ethernet/planning.h"
-
-/* Plans DHCP servers: address ranges, options and per-client reservations. */
 
 /* Return the segment's lowest static address within the DHCP range, or NULL. */
 static const struct gn_ip *first_taken(const struct gn_segment *g, const struct gn_dhcp_server *d)

@@ -34,17 +34,14 @@ struct gn_eth_planner {
 	uint64_t n_routes;
 };
 
-/*
- * Create the network interface at each end of each link, and apply the settings that all types of
- * interface share. This is the first step in computing the configuration of an Ethernet network; the other
- * steps follow below, in execution order. Each step adds its errors to the diagnostics, and requires that
- * the earlier steps found none.
- */
+/* The steps, in execution order. Each adds its errors to the diagnostics, and requires that the earlier steps
+ * found none. */
 void gn_eth_ports(struct gn_eth_planner *ep);	 /* link ends, and the settings common to all interfaces */
 void gn_eth_devices(struct gn_eth_planner *ep);	 /* VLANs, tunnels, bridges */
 void gn_eth_segments(struct gn_eth_planner *ep); /* broadcast domains, and where STP is needed */
 void gn_eth_dhcp_ranges(struct gn_eth_planner *ep);
 void gn_eth_assign_addresses(struct gn_eth_planner *ep); /* assign the addresses that the file omits */
+void gn_eth_check_addresses(struct gn_eth_planner *ep);
 void gn_eth_check_realms(struct gn_eth_planner *ep);
 void gn_eth_explicit_routes(struct gn_eth_planner *ep);
 void gn_eth_uplinks(struct gn_eth_planner *ep); /* the order of the interfaces of multihomed hosts */

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Plans the routes of an Ethernet network: those that the topology file specifies, and those that it omits.
+ * With `strict: false`, a route that the kernel would reject is omitted with a warning.
+ *
+ * By default, a host uses the first router on its segment as its gateway. A node with several interfaces gets
+ * a route to each subnet, over the fewest routers. No route enters a NAT from outside, and none goes through
+ * a tunnel, because the tunnel's own packets might follow that route. A multihomed host gets these routes
+ * through each of its interfaces, with their metrics.
  */
 #include <string.h>
 
 #include "topo/ethernet/planning.h"
 
-/* Plans `gateway:` and `routes:`. With `strict: false`, a route that the kernel would reject is omitted
- * with a warning. */
+/* ---- `gateway:` and `routes:` ---- */
 
 /* Return whether proxy ARP or a tunnel might answer for an address that no interface of the segment has. */
 static bool is_open(const struct gn_segment *g)
@@ -283,12 +288,7 @@ bool gn_eth_reserve_routes(struct gn_eth_planner *ep, uint32_t node, size_t more
 	return true;
 }
 
-/*
- * Computes the routes that the topology file omits. A host uses the first router on its segment as its
- * gateway. A node with several interfaces gets a route to each subnet, over the fewest routers. No route
- * enters a NAT from outside, and none goes through a tunnel, because the tunnel's own packets might follow
- * that route. A multihomed host gets these routes through each of its interfaces, with their metrics.
- */
+/* ---- omitted routes ---- */
 
 /* The best path from the current node to a segment. */
 struct path {

@@ -39,7 +39,7 @@ static void select_between(struct gn_planning *p, const struct gn_field *a, cons
 			links[l] = any = true;
 	}
 	if (found && !any)
-		gn_diag_error(p->diag, a->at->loc, "there is no link between %s and %s", a->text, b->text);
+		gn_value_error(p, a->at, "there is no link between %s and %s", a->text, b->text);
 }
 
 /* Select links from a list of [a, b] pairs. A single pair may be given without the outer list. */
@@ -57,8 +57,8 @@ static void select_by_pairs(struct gn_planning *p, const struct gn_field *pairs,
 		if (pair[i].n == 2)
 			select_between(p, &ends[0], &ends[1], links);
 		else
-			gn_diag_error(p->diag, pair[i].at->loc,
-				      "links: expected a pair of node names, such as [n1, lan]");
+			gn_value_error(p, pair[i].at,
+				       "links: expected a pair of node names, such as [n1, lan]");
 	}
 }
 
@@ -147,7 +147,7 @@ static void plan_filter(struct gn_planning *p, const struct gn_field *written, c
 
 	*ret = with_addresses(p, written->text);
 	if (gn_packet_filter_new(*ret, &filter, &err))
-		gn_diag_error(p->diag, written->at->loc, "filter: %s; see pcap-filter(7)", err.text);
+		gn_value_error(p, written->at, "filter: %s; see pcap-filter(7)", err.text);
 	gn_packet_filter_free(filter);
 }
 
@@ -187,8 +187,8 @@ int gn_planning_capture(struct gn_planning *p)
 	if (!f->items && !f->number)
 		return 0;
 	if (p->t.ideal) {
-		gn_diag_error(
-			p->diag, f->at->loc,
+		gn_value_error(
+			p, f->at,
 			"cannot capture packets in a topology without links; add links, or a \"network\" section for a live run");
 		return 0;
 	}

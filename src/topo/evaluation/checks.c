@@ -25,7 +25,7 @@ struct draft {
 static uint32_t fail_check(struct draft *d, const struct gn_field *name, const char *what, const char *remedy)
 {
 	if (d->p->raw->strict.number)
-		gn_diag_error(d->p->diag, name->at->loc, "%s %s; %s", name->text, what, remedy);
+		gn_value_error(d->p, name->at, "%s %s; %s", name->text, what, remedy);
 	if (!d->check->failure_reason)
 		d->check->failure_reason = gn_arena_format(&d->p->arena, "%s %s", name->text, what);
 	return GN_NONE;
@@ -81,8 +81,7 @@ static bool read_claim(struct draft *d)
 		const struct gn_yaml *y = gn_field_of(d->raw, k)->at;
 
 		if (y && !k->check && !gn_has_word(d->check->kind->keys, k->name))
-			gn_diag_error(d->p->diag, y->key_loc, "a %s check does not accept the key %s",
-				      d->key->name, k->name);
+			gn_key_error(d->p, y, "a %s check does not accept the key %s", d->key->name, k->name);
 	}
 	return true;
 }
@@ -90,9 +89,8 @@ static bool read_claim(struct draft *d)
 static void read_network(struct draft *d, const struct gn_field *f, const char *others)
 {
 	if (f->at && !gn_ip_parse(f->text, &d->check->network))
-		gn_diag_error(d->p->diag, f->at->loc,
-			      "invalid network \"%s\": expected %sa prefix such as 10.0.1.0/24", f->text,
-			      others);
+		gn_value_error(d->p, f->at, "invalid network \"%s\": expected %sa prefix such as 10.0.1.0/24",
+			       f->text, others);
 }
 
 /* Read the expected path, which may include the two endpoints. */
@@ -226,8 +224,8 @@ static const char *plan_bound(struct draft *d)
 	if (d->key->type != GN_TYPE_BOOL)
 		c->bound = (double)d->value->number / (d->key->type == GN_TYPE_PERCENT ? 1e6 : 1);
 	else if (!d->value->number)
-		gn_diag_error(d->p->diag, d->value->at->loc,
-			      "\"%s: false\" asserts nothing; use true, or remove the check", d->key->name);
+		gn_value_error(d->p, d->value->at,
+			       "\"%s: false\" asserts nothing; use true, or remove the check", d->key->name);
 	if (gn_has_word(c->kind->keys, "percentile")) {
 		c->percentile = (uint32_t)(d->raw->percentile.number / 100);
 		snprintf(percentile, sizeof(percentile), "%g", c->percentile / 1e4);
@@ -298,9 +296,8 @@ static void read_restriction(struct draft *d, const struct gn_field *f, const ch
 			     enum gn_eventual owner)
 {
 	if (f->at && d->check->eventual != owner)
-		gn_diag_error(d->p->diag, f->at->key_loc,
-			      "the check \"eventually: %s\" does not accept the key %s", d->value->at->text,
-			      key);
+		gn_key_error(d->p, f->at, "the check \"eventually: %s\" does not accept the key %s",
+			     d->value->at->text, key);
 	else if (f->at)
 		d->check->subject = f->text;
 }
@@ -336,8 +333,8 @@ static const char *plan_network(struct draft *d)
 	c->timeout = raw->timeout.number;
 	c->node = find_endpoint(d, &raw->node);
 	if (c->kind->claim != GN_CLAIM_HAS_ADDRESS && !strcmp(object->text, raw->node.text))
-		gn_diag_error(d->p->diag, object->at->loc,
-			      "the check compares %s with itself; name another node", object->text);
+		gn_value_error(d->p, object->at, "the check compares %s with itself; name another node",
+			       object->text);
 	else if (c->kind->claim != GN_CLAIM_HAS_ADDRESS)
 		c->other = find_endpoint(d, object);
 	else if (strcmp(object->text, "private"))
@@ -373,12 +370,10 @@ int gn_planning_checks(struct gn_planning *p)
 	const struct gn_raw_check *entries = list->items;
 
 	if (p->t.ideal && gn_planning_has_live_checks(p))
-		gn_diag_error(p->diag, list->at->key_loc,
-			      "checks require a topology with links or a \"network\" section");
+		gn_key_error(p, list->at, "checks require a topology with links or a \"network\" section");
 	if (list->n > CHECKS_MAX)
-		gn_diag_error(p->diag, list->at->key_loc,
-			      "the topology has too many checks: found %u, the limit is %d", list->n,
-			      CHECKS_MAX);
+		gn_key_error(p, list->at, "the topology has too many checks: found %u, the limit is %d",
+			     list->n, CHECKS_MAX);
 	if (!list->n || gn_diag_has_errors(p->diag))
 		return 0;
 	struct gn_check *checks = gn_arena_alloc(&p->arena, list->n * sizeof(*checks));

@@ -33,11 +33,11 @@ static void read_kinds(struct gn_planning *p, const struct gn_raw_hunt *raw, str
 	h->kinds = h->all_kinds ? 0 : read_mask(p, raw, "kinds");
 	h->except = read_mask(p, raw, "except");
 	if (raw->kinds.at && !raw->kinds.bad && !raw->kinds.n)
-		gn_diag_error(p->diag, raw->kinds.at->loc, "the list of kinds is empty; name at least one");
+		gn_value_error(p, raw->kinds.at, "the list of kinds is empty; name at least one");
 	if (h->kinds & h->except)
-		gn_diag_error(p->diag, raw->except.at->loc,
-			      "%s is in both \"kinds\" and \"except\"; remove it from one of them",
-			      gn_drawn_kind_names[__builtin_ctz(h->kinds & h->except)]);
+		gn_value_error(p, raw->except.at,
+			       "%s is in both \"kinds\" and \"except\"; remove it from one of them",
+			       gn_drawn_kind_names[__builtin_ctz(h->kinds & h->except)]);
 }
 
 static void read_triggers(struct gn_planning *p, const struct gn_raw_hunt *raw, struct gn_hunt_plan *h)
@@ -49,8 +49,8 @@ static void read_triggers(struct gn_planning *p, const struct gn_raw_hunt *raw, 
 		      : !h->kinds || h->kinds & 1u << GN_DRAWN_LOSE_DATA ? none - 1
 									 : 0;
 	if (listed & none && h->triggers)
-		gn_diag_error(p->diag, raw->triggers.at->loc,
-			      "\"none\" excludes the other triggers; remove it or them");
+		gn_value_error(p, raw->triggers.at,
+			       "\"none\" excludes the other triggers; remove it or them");
 }
 
 static void read_targets(struct gn_planning *p, const struct gn_field *written, struct gn_hunt_plan *h)
@@ -61,14 +61,14 @@ static void read_targets(struct gn_planning *p, const struct gn_field *written, 
 	if (!written->at || written->bad || p->nodes_missing)
 		return;
 	if (!written->n)
-		gn_diag_error(p->diag, written->at->loc,
-			      "the list of targets is empty; name at least one node");
+		gn_value_error(p, written->at, "the list of targets is empty; name at least one node");
 	for (uint32_t i = 0; i < written->n; i++) {
 		if (!gn_planning_expand(p, &names[i], GN_REGION_HOSTS, &list) &&
 		    gn_bridges(gn_group_of(&p->t, list.of[list.n - 1].first)->kind))
-			gn_diag_error(p->diag, names[i].at->loc,
-				      "%s is a switch or hub; the targets of a hunt must be hosts or routers",
-				      names[i].text);
+			gn_value_error(
+				p, names[i].at,
+				"%s is a switch or hub; the targets of a hunt must be hosts or routers",
+				names[i].text);
 	}
 	struct gn_name *targets = gn_arena_alloc(&p->arena, (list.n + 1) * sizeof(*targets));
 
@@ -88,8 +88,8 @@ static uint32_t read_max_broken(struct gn_planning *p, const struct gn_field *f)
 		return GN_HUNT_MINORITY;
 	if (gn_parse_u64(f->text, &n) && n && n <= GN_IDEAL_NODES_MAX)
 		return (uint32_t)n;
-	gn_diag_error(p->diag, f->at->loc,
-		      "max_broken must be minority or a number of nodes from 1, not \"%s\"", f->text);
+	gn_value_error(p, f->at, "max_broken must be minority or a number of nodes from 1, not \"%s\"",
+		       f->text);
 	return 0;
 }
 
@@ -132,8 +132,8 @@ int gn_planning_hunt(struct gn_planning *p)
 	read_kinds(p, raw, h);
 	read_triggers(p, raw, h);
 	if (h->longest && h->longest < h->shortest)
-		gn_diag_error(p->diag, raw->longest.at->loc, "\"longest\" must be at least \"shortest\" (%s)",
-			      raw->shortest.at->text);
+		gn_value_error(p, raw->longest.at, "\"longest\" must be at least \"shortest\" (%s)",
+			       raw->shortest.at->text);
 	read_targets(p, &raw->targets, h);
 	return 0;
 }

@@ -47,8 +47,8 @@ static void plan_name(struct gn_planning *p, const struct gn_yaml *y, const stru
 	else if (overlaps_earlier(names, i))
 		gn_diag_error(p->diag, at, "port_names: port %u has two names; remove one", names[i].port);
 	else if (!*written->text || strlen(written->text) > NAME_BYTES_MAX)
-		gn_diag_error(p->diag, y->loc, "port_names: the name of port %u must have 1 to %d bytes",
-			      names[i].port, NAME_BYTES_MAX);
+		gn_value_error(p, y, "port_names: the name of port %u must have 1 to %d bytes", names[i].port,
+			       NAME_BYTES_MAX);
 }
 
 static void plan_names(struct gn_planning *p, const struct gn_field *f, struct gn_usage_plan *u)
@@ -57,8 +57,7 @@ static void plan_names(struct gn_planning *p, const struct gn_field *f, struct g
 	const struct gn_named_text *texts;
 
 	if (f->n > NAMES_MAX) {
-		gn_diag_error(p->diag, f->at->key_loc, "port_names: %u names are too many; the limit is %d",
-			      f->n, NAMES_MAX);
+		gn_key_error(p, f->at, "port_names: %u names are too many; the limit is %d", f->n, NAMES_MAX);
 		return;
 	}
 	struct gn_port_name *names = gn_arena_alloc(&p->arena, f->n * sizeof(*names));
@@ -82,8 +81,8 @@ void gn_planning_usage(struct gn_planning *p)
 	*u = (struct gn_usage_plan){ .interval = interval->number, .interval_written = interval->at };
 	p->t.usage = u;
 	if (interval->at && u->interval && u->interval < INTERVAL_MIN)
-		gn_diag_error(
-			p->diag, interval->at->loc,
+		gn_value_error(
+			p, interval->at,
 			"resource_interval: the shortest interval is 100ms; write 0s to record nothing");
 	if (names->n && !names->bad)
 		plan_names(p, names, u);

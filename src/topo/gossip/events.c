@@ -27,13 +27,13 @@ static bool check_times(struct gn_planning *p, const struct gn_raw_event *e, gn_
 	gn_time last;
 
 	if (e->repeat.number > 1 && !e->every.at) {
-		gn_diag_error(p->diag, e->repeat.at->key_loc,
-			      "the key \"repeat\" requires the key \"every\", the interval between events");
+		gn_key_error(p, e->repeat.at,
+			     "the key \"repeat\" requires the key \"every\", the interval between events");
 		return false;
 	}
 	if (e->every.at && !e->repeat.at) {
-		gn_diag_error(p->diag, e->every.at->key_loc,
-			      "the key \"every\" requires the key \"repeat\", the total number of events");
+		gn_key_error(p, e->every.at,
+			     "the key \"every\" requires the key \"repeat\", the total number of events");
 		return false;
 	}
 	if (__builtin_mul_overflow(e->repeat.number - 1, e->every.number, &last) ||
@@ -74,14 +74,14 @@ static bool find_origin(struct gn_planning *p, const struct gn_raw_event *e, str
 		if (gn_member_of(&p->t, ret->first + i) != GN_NONE)
 			continue;
 		if (!p->members_invalid)
-			gn_diag_error(p->diag, e->from.at->loc,
-				      p->t.gossip.by_programs
-					      ? "%s cannot publish events: it has no program with "
-						"the key \"informed\", which tells gossipnet how "
-						"to detect that the program has received an event"
-					      : "%s cannot publish events: it does not "
-						"gossip (see the key \"gossip.on\")",
-				      gn_node_name(&p->t, ret->first + i, text));
+			gn_value_error(p, e->from.at,
+				       p->t.gossip.by_programs
+					       ? "%s cannot publish events: it has no program with "
+						 "the key \"informed\", which tells gossipnet how "
+						 "to detect that the program has received an event"
+					       : "%s cannot publish events: it does not "
+						 "gossip (see the key \"gossip.on\")",
+				       gn_node_name(&p->t, ret->first + i, text));
 		return false;
 	}
 	return true;
@@ -91,12 +91,12 @@ static bool find_origin(struct gn_planning *p, const struct gn_raw_event *e, str
 static bool check_scripted(struct gn_planning *p, const struct gn_raw_event *e)
 {
 	if (!p->t.gossip.by_programs || p->t.gossip.maelstrom)
-		gn_diag_error(
-			p->diag, e->scripted.at->key_loc,
+		gn_key_error(
+			p, e->scripted.at,
 			"\"scripted\" applies only to programs that have the key \"informed\"; remove it");
 	else if (e->command.at)
-		gn_diag_error(
-			p->diag, e->command.at->key_loc,
+		gn_key_error(
+			p, e->command.at,
 			"the program publishes a scripted event by itself; remove \"command\" or \"scripted\"");
 	else
 		return true;
@@ -110,22 +110,21 @@ static bool check_command(struct gn_planning *p, const struct gn_raw_event *e)
 	if (e->scripted.number)
 		return check_scripted(p, e);
 	if (p->t.gossip.by_programs && e->size.at)
-		gn_diag_error(p->diag, e->size.at->key_loc,
-			      "the key \"size\" applies only to events "
-			      "that gossip processes publish or that are scripted; remove it");
+		gn_key_error(p, e->size.at,
+			     "the key \"size\" applies only to events "
+			     "that gossip processes publish or that are scripted; remove it");
 	const bool wanted = p->t.gossip.by_programs && !p->t.gossip.maelstrom;
 
 	if (wanted && !e->command.at)
 		gn_diag_error(p->diag, e->raw.loc,
 			      "the event needs a command that publishes it, such as: echo $EVENT");
 	else if (!wanted && e->command.at && p->t.gossip.n_members)
-		gn_diag_error(p->diag, e->command.at->key_loc,
-			      p->t.gossip.maelstrom
-				      ? "Maelstrom programs publish events without "
-					"a command; remove the key \"command\""
-				      : "an event's key \"command\" applies only to programs "
-					"that have the key \"informed\" (which defines how a "
-					"program reports a received event); remove \"command\"");
+		gn_key_error(p, e->command.at,
+			     p->t.gossip.maelstrom ? "Maelstrom programs publish events without "
+						     "a command; remove the key \"command\""
+						   : "an event's key \"command\" applies only to programs "
+						     "that have the key \"informed\" (which defines how a "
+						     "program reports a received event); remove \"command\"");
 	else
 		return true;
 	return false;
@@ -219,27 +218,27 @@ int gn_planning_events(struct gn_planning *p)
 	int r = 0;
 
 	if (p->raw->events.n && !p->t.gossip.n_members && !p->members_invalid)
-		gn_diag_error(p->diag, p->raw->events.at->key_loc,
-			      "no node can receive events; list hosts in \"gossip.on\", "
-			      "or add the key \"informed\" to nodes that run programs "
-			      "(the key defines how a program reports a received event)");
+		gn_key_error(p, p->raw->events.at,
+			     "no node can receive events; list hosts in \"gossip.on\", "
+			     "or add the key \"informed\" to nodes that run programs "
+			     "(the key defines how a program reports a received event)");
 	for (uint32_t i = 0; !r && i < p->raw->events.n; i++)
 		r = plan_event(p, &events[i]);
 	if (!r && !p->raw->events.at && p->t.gossip.n_members && !p->t.gossip.by_programs)
 		r = add_event(p,
 			      &(struct gn_event_plan){ .at = default_time(p), .node = GN_NONE, .label = "" });
 	if (p->t.gossip.maelstrom && p->n_events > MAELSTROM_EVENTS)
-		gn_diag_error(p->diag, p->raw->events.at->key_loc,
-			      "Maelstrom programs support at most %d events, because a program "
-			      "lists all the events that it has received in a single line of output",
-			      MAELSTROM_EVENTS);
+		gn_key_error(p, p->raw->events.at,
+			     "Maelstrom programs support at most %d events, because a program "
+			     "lists all the events that it has received in a single line of output",
+			     MAELSTROM_EVENTS);
 	const bool none = p->raw->events.at ? !p->raw->events.bad && !p->raw->events.n
 					    : !p->n_events && !gn_diag_has_errors(p->diag);
 
 	if (!r && none && p->t.until_informed && !p->options->network_only)
-		gn_diag_error(p->diag, p->raw->until.at->loc,
-			      "\"until: informed\" ends the run when the events have "
-			      "reached the nodes, so it needs at least one event");
+		gn_value_error(p, p->raw->until.at,
+			       "\"until: informed\" ends the run when the events have "
+			       "reached the nodes, so it needs at least one event");
 	return r ? r : sort_events(p);
 }
 
@@ -255,8 +254,8 @@ static void check_origin(struct gn_planning *p, const struct gn_raw_event *e)
 	for (uint32_t v = origin.first; v < origin.first + origin.count; v++) {
 		if (g->counted[gn_member_of(&p->t, v)])
 			continue;
-		gn_diag_error(p->diag, e->from.at->loc, "%s " GN_CUT_OFF " (%u of %u nodes)",
-			      gn_node_name(&p->t, v, text), g->n_counted, g->n_members);
+		gn_value_error(p, e->from.at, "%s " GN_CUT_OFF " (%u of %u nodes)",
+			       gn_node_name(&p->t, v, text), g->n_counted, g->n_members);
 		return;
 	}
 }

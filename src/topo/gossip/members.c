@@ -8,7 +8,7 @@
 #include "topo/gossip/gossip.h"
 #include "topo/schedule/schedule.h"
 
-/* Plans `gossip.join`, the seed members that the other members contact to join the cluster. */
+/* ---- `join`: the seed members ---- */
 
 /* Add the members that a node or group name refers to. */
 static void add_seeds(struct gn_planning *p, const struct gn_field *written, uint32_t *seeds, uint32_t *n)
@@ -23,10 +23,10 @@ static void add_seeds(struct gn_planning *p, const struct gn_field *written, uin
 		const uint32_t member = gn_member_of(&p->t, node);
 
 		if (member == GN_NONE) {
-			gn_diag_error(p->diag, written->at->loc,
-				      "nodes cannot join the gossip cluster through "
-				      "%s, which does not run the gossip protocol",
-				      gn_node_name(&p->t, node, text));
+			gn_value_error(p, written->at,
+				       "nodes cannot join the gossip cluster through "
+				       "%s, which does not run the gossip protocol",
+				       gn_node_name(&p->t, node, text));
 			return;
 		}
 		if (*n < p->t.gossip.n_members)
@@ -51,6 +51,8 @@ void gn_planning_join(struct gn_planning *p, const struct gn_key *key, const str
 	g->seeds = seeds;
 	g->n_seeds = gn_sort_unique_ids(seeds, n);
 }
+
+/* ---- the members ---- */
 
 /* Nodes first .. end - 1. */
 struct span {
@@ -83,21 +85,20 @@ static void select_name(struct gn_planning *p, const struct gn_field *written, s
 		return;
 	program = p->nodes ? p->nodes[name.first].program : NULL;
 	if (program && program->delayed_start) {
-		gn_diag_error(p->diag, written->at->loc,
-			      "%s cannot gossip because its program has a delayed start; "
-			      "replace the key \"start\" with a sleep in the command",
-			      gn_node_name(&p->t, name.first, text));
+		gn_value_error(p, written->at,
+			       "%s cannot gossip because its program has a delayed start; "
+			       "replace the key \"start\" with a sleep in the command",
+			       gn_node_name(&p->t, name.first, text));
 		return;
 	}
 	if (gn_is_sidecar(&p->t, name.first))
-		gn_diag_error(p->diag, written->at->loc, "%s is a sidecar and cannot gossip; name its host",
-			      gn_node_name(&p->t, name.first, text));
+		gn_value_error(p, written->at, "%s is a sidecar and cannot gossip; name its host",
+			       gn_node_name(&p->t, name.first, text));
 	else if (!gn_bridges(gn_group_of(&p->t, name.first)->kind))
 		add_span(ret, name.first, name.count);
 	else
-		gn_diag_error(p->diag, written->at->loc,
-			      "%s is a switch or hub; only hosts and routers can gossip",
-			      gn_node_name(&p->t, name.first, text));
+		gn_value_error(p, written->at, "%s is a switch or hub; only hosts and routers can gossip",
+			       gn_node_name(&p->t, name.first, text));
 }
 
 static void select_written(struct gn_planning *p, const struct gn_field *written, struct spans *ret)
@@ -168,20 +169,13 @@ static void add_runners(struct gn_planning *p)
 	p->t.gossip.n_runners = n;
 }
 
-static int compare_spans(const void *pa, const void *pb)
-{
-	const struct span *a = pa, *b = pb;
-
-	return (a->first > b->first) - (a->first < b->first);
-}
-
 /* Sort the spans and remove overlaps. Return the number of nodes. */
 static uint32_t normalize_spans(struct spans *t)
 {
 	uint32_t n = 0, end = 0;
 
 	if (t->n)
-		qsort(t->s, t->n, sizeof(*t->s), compare_spans);
+		qsort(t->s, t->n, sizeof(*t->s), gn_compare_ids); /* by .first */
 	for (size_t i = 0; i < t->n; i++) {
 		t->s[i].first = GN_MAX(t->s[i].first, end);
 		t->s[i].end = GN_MAX(t->s[i].end, t->s[i].first);
@@ -217,12 +211,11 @@ static void report_foreign_key(struct gn_planning *p, const struct gn_key *k, co
 {
 	struct gn_word_list owners = { .n = 0 };
 
-	for (size_t i = 0; gn_overlay_name(i); i++) {
+	for (size_t i = 0; gn_overlay_names[i]; i++) {
 		if (k->overlays & 1u << i)
-			gn_word_list_add(&owners, gn_overlay_name(i));
+			gn_word_list_add(&owners, gn_overlay_names[i]);
 	}
-	gn_diag_error(p->diag, y->key_loc, "the key \"%s\" applies only to these overlays: %s", k->name,
-		      owners.text);
+	gn_key_error(p, y, "the key \"%s\" applies only to these overlays: %s", k->name, owners.text);
 }
 
 /* Report keys that the overlay does not accept, and required keys that are missing. */
@@ -269,7 +262,7 @@ static void reject_other_keys(struct gn_planning *p, const char *words, bool ove
 		const struct gn_key *k = gn_key_find(&gn_gossip_schema, y->key);
 
 		if (!k || (!(overlay_keys && k->overlays) && !gn_has_word(words, k->name)))
-			gn_diag_error(p->diag, y->key_loc, "%s", why);
+			gn_key_error(p, y, "%s", why);
 	}
 }
 
@@ -305,8 +298,8 @@ static void check_gossip(struct gn_planning *p, const struct gn_raw_gossip *g, c
 				  "no host gossips, because the hosts run programs; "
 				  "list the gossiping hosts in \"gossip.on\"");
 	if (c->programs && p->t.log == GN_RECORDS_COVERAGE)
-		gn_diag_error(p->diag, p->raw->log.at->loc,
-			      "\"log: coverage\" works only in simulations, which cannot run programs");
+		gn_value_error(p, p->raw->log.at,
+			       "\"log: coverage\" works only in simulations, which cannot run programs");
 	if (c->informed || is_without_gossip(p) || (c->programs && !p->t.gossip.n_members))
 		return;
 	if (!p->members_invalid)

@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Builds the gossip overlay, which defines each member's peers, and finds its largest connected component. It
- * also checks that the members can reach each other.
- */
-
+/* Builds and validates the gossip overlay, which defines each member's peers. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "topo/graph.h"
 #include "topo/gossip/gossip.h"
 
-/* Reads the edge list for `overlay: file`: two node names per line, as graph libraries and spreadsheets
- * export them. */
+/* ---- `overlay: file`: two node names per line, as graph libraries and spreadsheets export them ---- */
 
 struct pairs_reader {
 	struct gn_planning *p;
@@ -174,8 +168,8 @@ static int overlay_read_pairs(struct gn_planning *p, const struct gn_field *file
 	if (p->limits->include)
 		f = gn_yaml_open_named(p->reader, file->at, path, p->limits->file_bytes, &text);
 	else
-		gn_diag_error(p->diag, file->at->key_loc,
-			      "reading an overlay file is not allowed here because file access is disabled");
+		gn_key_error(p, file->at,
+			     "reading an overlay file is not allowed here because file access is disabled");
 	if (!f)
 		return 0;
 	struct pairs_reader r = { .p = p,
@@ -186,11 +180,11 @@ static int overlay_read_pairs(struct gn_planning *p, const struct gn_field *file
 	if (ret->n)
 		merge_reverse_edges(ret);
 	else if (!result && !gn_diag_has_errors(p->diag))
-		gn_diag_error(p->diag, file->at->loc, "the overlay file \"%s\" has no edges", path);
+		gn_value_error(p, file->at, "the overlay file \"%s\" has no edges", path);
 	return result;
 }
 
-/* Checks that the members of a gossip overlay can reach each other over IP. */
+/* ---- whether the members can reach each other over IP ---- */
 
 /* Linked switches and routers form a domain, and all nodes with a port in a domain can reach each other.
  * Hosts do not connect domains, but a host can reach the other end of a direct link. */
@@ -355,8 +349,7 @@ static void overlay_check_reachable(struct gn_planning *p, struct gn_location at
 	free(c.list);
 }
 
-/* Plans `overlay: neighbours`, in which a member's peers are the members at the other end of its links or
- * on its LANs. */
+/* ---- `overlay: neighbours`: the members at the other end of a member's links, or on its LANs ---- */
 
 /* Collects the neighbors of one member, without duplicates. */
 struct neighbors {
@@ -507,11 +500,11 @@ static uint64_t check_degree(struct gn_planning *p, const struct gn_field *field
 	uint64_t degree = field->number / GN_DECIMAL_ONE;
 
 	if (field->number % GN_DECIMAL_ONE)
-		gn_diag_error(p->diag, field->at->loc,
-			      "the key \"degree\" (peers per node) must be an integer for this overlay");
+		gn_value_error(p, field->at,
+			       "the key \"degree\" (peers per node) must be an integer for this overlay");
 	else if (degree >= n)
-		gn_diag_error(p->diag, field->at->loc,
-			      "degree %" PRIu64 " needs more than %u gossiping nodes", degree, n);
+		gn_value_error(p, field->at, "degree %" PRIu64 " needs more than %u gossiping nodes", degree,
+			       n);
 	else
 		return degree;
 	return 0;
@@ -523,13 +516,12 @@ static void check_k_regular(struct gn_planning *p, const struct gn_field *field)
 	uint64_t degree = is_good(field) ? check_degree(p, field) : 0;
 
 	if (degree * n % 2)
-		gn_diag_error(p->diag, field->at->loc,
-			      "degree %" PRIu64
-			      " and the node count %u are both odd; their product must be even",
-			      degree, n);
+		gn_value_error(p, field->at,
+			       "degree %" PRIu64
+			       " and the node count %u are both odd; their product must be even",
+			       degree, n);
 	else if (degree == 1 && n > 2)
-		gn_diag_error(p->diag, field->at->loc,
-			      "a k-regular overlay of degree 1 can connect only two nodes");
+		gn_value_error(p, field->at, "a k-regular overlay of degree 1 can connect only two nodes");
 }
 
 static void check_watts_strogatz(struct gn_planning *p, const struct gn_field *field, struct gn_location at)
@@ -537,7 +529,7 @@ static void check_watts_strogatz(struct gn_planning *p, const struct gn_field *f
 	if (p->t.gossip.n_members < 3)
 		gn_diag_error(p->diag, at, "a watts-strogatz overlay needs at least three gossiping nodes");
 	else if (is_good(field) && check_degree(p, field) % 2)
-		gn_diag_error(p->diag, field->at->loc, "degree must be even in a watts-strogatz overlay");
+		gn_value_error(p, field->at, "degree must be even in a watts-strogatz overlay");
 }
 
 static void check_erdos_renyi(struct gn_planning *p, const struct gn_raw_gossip *g, struct gn_location at)
@@ -550,9 +542,9 @@ static void check_erdos_renyi(struct gn_planning *p, const struct gn_raw_gossip 
 			      "keys \"probability\" and \"edges\"%s",
 			      g->edges.at ? ", not both" : "");
 	else if (g->edges.number > pairs)
-		gn_diag_error(p->diag, g->edges.at->loc,
-			      "too many edges: %" PRIu64 " gossiping nodes have only %" PRIu64 " pairs", n,
-			      pairs);
+		gn_value_error(p, g->edges.at,
+			       "too many edges: %" PRIu64 " gossiping nodes have only %" PRIu64 " pairs", n,
+			       pairs);
 }
 
 static void check_rows(struct gn_planning *p, const struct gn_field *rows)
@@ -560,9 +552,9 @@ static void check_rows(struct gn_planning *p, const struct gn_field *rows)
 	uint32_t n = p->t.gossip.n_members;
 
 	if (is_good(rows) && n % rows->number)
-		gn_diag_error(p->diag, rows->at->loc,
-			      "%u gossiping nodes cannot form %" PRIu64 " grid rows of equal length", n,
-			      rows->number);
+		gn_value_error(p, rows->at,
+			       "%u gossiping nodes cannot form %" PRIu64 " grid rows of equal length", n,
+			       rows->number);
 }
 
 void gn_overlay_check_values(struct gn_planning *p)

@@ -1,113 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Plans how members gossip: the protocol and its parameters, the clock, and the rule for forgetting events.
- * It also checks the settings for streams, and lists the effective settings.
- */
-#include <stdio.h>
+/* Plans the settings of `gossip:`: the protocol and its parameters, the clock, and when events are
+ * forgotten. */
 #include <string.h>
 
 #include "topo/gossip/gossip.h"
-
-/* Checks that the protocol can carry the large events, and that the other settings suit streams. */
-
-/* Report that the protocol cannot carry the large payload whose size is written at @size. */
-static void refuse_large_payload(struct gn_planning *p, const struct gn_yaml *size)
-{
-	const struct gn_protocol *q = p->t.gossip.protocol, *other;
-	struct gn_word_list able = { .n = 0 };
-	bool built_in = false;
-
-	for (size_t i = 0; (other = p->options->protocol_at(i)); i++) {
-		built_in |= other == q;
-		if (gn_stream_use_of(other) != GN_STREAMS_NEVER)
-			gn_word_list_add(&able, other->name);
-	}
-	gn_diag_error(p->diag, size->loc,
-		      "protocol %s sends events in datagrams, which hold at most %d bytes, not %s; "
-		      "reduce the size, %sor use one of the protocols %s",
-		      q->name, GN_PAYLOAD_MAX, size->text,
-		      built_in ? "" : "add streams to the plugin (see gossipnet-protocol(3)), ", able.text);
-}
-
-static void check_large_payloads(struct gn_planning *p)
-{
-	const struct gn_raw_event *events = p->raw->events.items;
-
-	for (uint32_t i = 0; i < p->raw->events.n; i++) {
-		if (!events[i].size.bad && events[i].size.number > GN_PAYLOAD_MAX)
-			refuse_large_payload(p, events[i].size.at);
-	}
-}
-
-/* Report the settings that model the exchange of single datagrams. */
-static void check_datagram_settings(struct gn_planning *p)
-{
-	const struct gn_raw_gossip *g = p->raw->gossip.items;
-	const struct gn_raw_network *network = p->raw->network.items;
-	const struct gn_protocol *q = p->t.gossip.protocol;
-	const char *when = gn_stream_use_of(q) == GN_STREAMS_ALWAYS ? "" : " if an event is larger than 1k";
-
-	if (p->t.gossip.clock == GN_CLOCK_ROUNDS)
-		gn_diag_error(
-			p->diag, g->clock.at->loc,
-			"protocol %s uses TCP streams%s, and a transfer over a stream does not fit into "
-			"a synchronous round; use \"clock: periodic\"",
-			q->name, when);
-	if (p->t.call_loss_ppm)
-		gn_diag_error(
-			p->diag, network->call_loss.at->key_loc,
-			"protocol %s uses TCP streams%s, and a stream has no requests for \"call_loss\" to drop; "
-			"use \"loss\"",
-			q->name, when);
-}
-
-/* Return the value of the protocol's parameter @name, or 0 if there is none. */
-static int64_t parameter(const struct gn_gossip *g, const char *name)
-{
-	const struct gn_parameter *k = gn_parameter_find(g->protocol, name);
-
-	return k && g->parameters ? g->parameters[k - g->protocol->parameters] : 0;
-}
-
-/* A real GossipSub member has a few dozen peers. The default overlay gives it all members. */
-static void check_flooding(struct gn_planning *p)
-{
-	const struct gn_raw_gossip *raw = p->raw->gossip.items;
-	const struct gn_gossip *g = &p->t.gossip;
-
-	if (!raw->overlay.at && raw->protocol.at && parameter(g, "flood_publish") &&
-	    g->n_members > parameter(g, "mesh_high") + 1)
-		gn_yaml_warn(
-			p->reader, raw->protocol.at->loc,
-			"with the default overlay \"full\" and flood_publish, the publisher sends each event to all "
-			"%u other members itself, which bypasses the mesh and can saturate its link; set "
-			"\"overlay: k-out\" with a \"degree\", or \"flood_publish: false\", or confirm \"overlay: full\"",
-			g->n_members - 1);
-}
-
-int gn_planning_streams(struct gn_planning *p)
-{
-	const struct gn_raw_gossip *g = p->raw->gossip.items;
-	const struct gn_protocol *q = p->t.gossip.protocol;
-
-	if (!q || q == &gn_programs_protocol) /* the keys have already been rejected */
-		return 0;
-	if (gn_stream_use_of(q) == GN_STREAMS_NEVER)
-		check_large_payloads(p);
-	else if (gn_cluster_of(&p->t).streams)
-		check_datagram_settings(p);
-	check_flooding(p);
-	if (g->congestion_control.at && !gn_parameter_find(q, "congestion_control") &&
-	    !gn_cluster_of(&p->t).streams)
-		gn_yaml_warn(
-			p->reader, g->congestion_control.at->key_loc,
-			"the key \"congestion_control\" has no effect, because protocol %s %s; remove the key",
-			q->name,
-			gn_stream_use_of(q) == GN_STREAMS_NEVER
-				? "uses no streams"
-				: "uses streams only if an event is larger than 1k");
-	return 0;
-}
 
 enum { SPARE_EVENTS = 1000, WORD_SIZE = 64 };
 
@@ -138,16 +34,14 @@ static void unknown_protocol(struct gn_planning *p, const struct gn_yaml *y)
 	const char *nearest = gn_diag_suggest(p->diag, y->text, next_protocol, o, n);
 
 	if (suggested_protocol(y->text))
-		gn_diag_error(p->diag, y->loc, "unknown protocol \"%s\"; use %s", y->text,
-			      suggested_protocol(y->text));
+		gn_value_error(p, y, "unknown protocol \"%s\"; use %s", y->text, suggested_protocol(y->text));
 	else if (strchr(y->text, '.')) /* file names usually have a dot, protocol names never */
-		gn_diag_error(p->diag, y->loc, "unknown protocol \"%s\"; a plugin's path needs a slash: ./%s",
-			      y->text, y->text);
+		gn_value_error(p, y, "unknown protocol \"%s\"; a plugin's path needs a slash: ./%s", y->text,
+			       y->text);
 	else if (*nearest)
-		gn_diag_error(p->diag, y->loc, "unknown protocol \"%s\"%s", y->text, nearest);
+		gn_value_error(p, y, "unknown protocol \"%s\"%s", y->text, nearest);
 	else
-		gn_diag_error(p->diag, y->loc, "unknown protocol \"%s\"; expected one of %s", y->text,
-			      list.text);
+		gn_value_error(p, y, "unknown protocol \"%s\"; expected one of %s", y->text, list.text);
 }
 
 /* Return the protocol, or NULL after reporting an error. */
@@ -162,7 +56,7 @@ static const struct gn_protocol *find_protocol(struct gn_planning *p, const stru
 	if (!p->options->find_protocol(name, &found, &err))
 		return found;
 	if (is_path)
-		gn_diag_error(p->diag, at->loc, "%s", err.text);
+		gn_value_error(p, at, "%s", err.text);
 	else
 		unknown_protocol(p, at);
 	return NULL;
@@ -185,8 +79,8 @@ static void list_keys(struct gn_planning *p, const struct gn_protocol *q, const 
 		gn_word_list_add(&keys, gn_gossip_schema.keys[i].name);
 	for (size_t i = 0; i < q->n_parameters; i++)
 		gn_word_list_add(&parameters, q->parameters[i].name);
-	gn_diag_error(p->diag, y->key_loc, "unknown key \"%s\"; gossip accepts %s; protocol %s accepts %s",
-		      y->key, keys.text, q->name, parameters.n ? parameters.text : "no parameters");
+	gn_key_error(p, y, "unknown key \"%s\"; gossip accepts %s; protocol %s accepts %s", y->key, keys.text,
+		     q->name, parameters.n ? parameters.text : "no parameters");
 }
 
 /* Convert a Go-style name such as ProbeInterval to probe_interval. */
@@ -220,18 +114,16 @@ static bool report_misplaced_key(struct gn_planning *p, const struct gn_protocol
 			gn_word_list_add(&owners, other->name);
 		if (k && keeps && other->membership_parameter == k - other->parameters &&
 		    gn_is_membership_param(other, other->membership_parameter)) {
-			gn_diag_error(p->diag, y->key_loc,
-				      "protocol %s always tracks membership; remove the key \"%s\"", q->name,
-				      y->key);
+			gn_key_error(p, y, "protocol %s always tracks membership; remove the key \"%s\"",
+				     q->name, y->key);
 			return true;
 		}
 	}
 	if (meant && (keeps || !owners.n))
-		gn_diag_error(p->diag, y->key_loc, GN_SYNONYM_FORMAT, y->key, meant->name, meant->help);
+		gn_key_error(p, y, GN_SYNONYM_FORMAT, y->key, meant->name, meant->help);
 	else if (owners.n)
-		gn_diag_error(p->diag, y->key_loc,
-			      "protocol %s has no parameter \"%s\"; it is a parameter of %s", q->name, y->key,
-			      owners.text);
+		gn_key_error(p, y, "protocol %s has no parameter \"%s\"; it is a parameter of %s", q->name,
+			     y->key, owners.text);
 	return meant || owners.n;
 }
 
@@ -250,10 +142,9 @@ static void unknown_key(struct gn_planning *p, const struct gn_protocol *q, cons
 	const char *parameter = GN_SUGGEST(p->diag, name, q->parameters, q->n_parameters, name);
 
 	if (*key)
-		gn_diag_error(p->diag, y->key_loc, "unknown key \"%s\"%s", y->key, key);
+		gn_key_error(p, y, "unknown key \"%s\"%s", y->key, key);
 	else if (*parameter)
-		gn_diag_error(p->diag, y->key_loc, "protocol %s has no parameter \"%s\"%s", q->name, y->key,
-			      parameter);
+		gn_key_error(p, y, "protocol %s has no parameter \"%s\"%s", q->name, y->key, parameter);
 	else
 		list_keys(p, q, y);
 }
@@ -288,8 +179,8 @@ static void decode_parameter(struct gn_planning *p, const struct gn_parameter *k
 	if (fits && (!is_number || (value >= k->min && value <= k->max)))
 		*ret = value;
 	else
-		gn_diag_error(p->diag, y->loc, "%s must be from %s to %s, not %s", k->name,
-			      gn_parameter_text(k, k->min, min), gn_parameter_text(k, k->max, max), y->text);
+		gn_value_error(p, y, "%s must be from %s to %s, not %s", k->name,
+			       gn_parameter_text(k, k->min, min), gn_parameter_text(k, k->max, max), y->text);
 }
 
 /* Return the YAML value that the file sets for a key of `gossip:`, or NULL. */
@@ -336,15 +227,14 @@ static void plan_membership(struct gn_planning *p, const struct gn_raw_gossip *g
 		const struct gn_yaml *y = find_written(p, q->parameters[i].name);
 
 		if (y && gn_is_membership_param(q, i) && i != q->membership_parameter)
-			gn_diag_error(p->diag, y->key_loc,
-				      "the protocol parameter \"%s\" requires \"%s: true\"", y->key,
-				      q->parameters[q->membership_parameter].name);
+			gn_key_error(p, y, "the protocol parameter \"%s\" requires \"%s: true\"", y->key,
+				     q->parameters[q->membership_parameter].name);
 	}
 	if (join && !keeps)
-		gn_diag_error(p->diag, g->join.at->key_loc,
-			      "protocol %s does not support the key \"join\"; use the "
-			      "protocol swim, or memberlist with \"membership: true\"",
-			      q->name);
+		gn_key_error(p, g->join.at,
+			     "protocol %s does not support the key \"join\"; use the "
+			     "protocol swim, or memberlist with \"membership: true\"",
+			     q->name);
 	else if (join && !p->members_invalid)
 		gn_planning_join(p, join, g->join.at);
 }
@@ -415,10 +305,10 @@ static bool read_rule(struct gn_planning *p, const struct gn_field *forget, stru
 	}
 	if (!strcmp(forget->text, "never"))
 		return true;
-	gn_diag_error(p->diag, forget->at->loc,
-		      "\"forget\" must be \"never\", \"after N rounds\" or "
-		      "\"lost interest with probability P\", not \"%s\"",
-		      forget->text);
+	gn_value_error(p, forget->at,
+		       "\"forget\" must be \"never\", \"after N rounds\" or "
+		       "\"lost interest with probability P\", not \"%s\"",
+		       forget->text);
 	return false;
 }
 
@@ -443,8 +333,8 @@ static void report_unsupported_key(struct gn_planning *p, const struct gn_protoc
 		if (supports(other))
 			gn_word_list_add(&list, other->name);
 	}
-	gn_diag_error(p->diag, y->key_loc, "protocol %s does not support the key \"%s\"; use one of %s",
-		      q->name, y->key, list.text);
+	gn_key_error(p, y, "protocol %s does not support the key \"%s\"; use one of %s", q->name, y->key,
+		     list.text);
 }
 
 static void plan_forget(struct gn_planning *p, const struct gn_raw_gossip *g, const struct gn_protocol *q)
@@ -461,9 +351,8 @@ static void plan_forget(struct gn_planning *p, const struct gn_raw_gossip *g, co
 	if (rule.raw.bad)
 		return;
 	if (y->kind == GN_YAML_MAP && !rule.after.at == !rule.lost_interest.at)
-		gn_diag_error(p->diag, y->loc,
-			      "\"forget\" needs one of the keys \"after\" and \"lost_interest\"%s",
-			      rule.after.at ? ", not both" : "");
+		gn_value_error(p, y, "\"forget\" needs one of the keys \"after\" and \"lost_interest\"%s",
+			       rule.after.at ? ", not both" : "");
 	else if ((rule.after.at || rule.lost_interest.at) && q && !q->forgets)
 		report_unsupported_key(p, q, y, forgets);
 	p->t.gossip.forget_after = (uint32_t)rule.after.number;
@@ -579,7 +468,7 @@ int gn_planning_gossip(struct gn_planning *p)
 	return 0;
 }
 
-/* Lists the effective `gossip:` settings, including defaults, formatted as in a topology file. */
+/* ---- the effective settings, with defaults, as in a topology file ---- */
 
 static void add(struct gn_planning *p, const char *key, const char *value)
 {

@@ -17,8 +17,7 @@ static void check_keys(struct gn_planning *p, const struct gn_raw_generate *g)
 		if (f == &g->graph)
 			continue;
 		if (f->at && !(k->graphs & bit))
-			gn_diag_error(p->diag, f->at->key_loc, "the %s graph does not accept the key \"%s\"",
-				      graph, k->name);
+			gn_key_error(p, f->at, "the %s graph does not accept the key \"%s\"", graph, k->name);
 		if (!f->at && k->needed & bit)
 			gn_diag_error(p->diag, g->shape.raw.loc, "the %s graph needs the key \"%s\"", graph,
 				      k->name);
@@ -38,8 +37,7 @@ static void check_either(struct gn_planning *p, const struct gn_raw_generate *g,
 static void need_at_least(struct gn_planning *p, const struct gn_raw_generate *g, unsigned least)
 {
 	if (g->nodes.at && g->nodes.number < least)
-		gn_diag_error(p->diag, g->nodes.at->loc, "a %s graph needs at least %u nodes", g->graph.text,
-			      least);
+		gn_value_error(p, g->nodes.at, "a %s graph needs at least %u nodes", g->graph.text, least);
 }
 
 static uint64_t tree_nodes(const struct gn_raw_generate *g, uint64_t max)
@@ -60,15 +58,14 @@ static void check_k_regular(struct gn_planning *p, const struct gn_raw_generate 
 	if (!g->degree.at || !g->nodes.at)
 		return;
 	if (degree >= n)
-		gn_diag_error(p->diag, g->degree.at->loc,
-			      "a graph with \"degree: %u\" needs more than %u nodes", degree, n);
+		gn_value_error(p, g->degree.at, "a graph with \"degree: %u\" needs more than %u nodes",
+			       degree, n);
 	else if (n % 2 && degree % 2)
-		gn_diag_error(p->diag, g->degree.at->loc,
-			      "\"degree\" and \"nodes\" are both odd; in a "
-			      "k-regular graph, their product must be even");
+		gn_value_error(p, g->degree.at,
+			       "\"degree\" and \"nodes\" are both odd; in a "
+			       "k-regular graph, their product must be even");
 	else if (degree == 1 && n > 2)
-		gn_diag_error(p->diag, g->degree.at->loc,
-			      "a k-regular graph of degree 1 can connect only two nodes");
+		gn_value_error(p, g->degree.at, "a k-regular graph of degree 1 can connect only two nodes");
 }
 
 static void check_erdos_renyi(struct gn_planning *p, const struct gn_raw_generate *g)
@@ -77,8 +74,8 @@ static void check_erdos_renyi(struct gn_planning *p, const struct gn_raw_generat
 
 	check_either(p, g, &g->probability, &g->edges, "probability and edges");
 	if (g->edges.at && g->nodes.at && g->edges.number > pairs)
-		gn_diag_error(p->diag, g->edges.at->loc, "too many edges: %u nodes have only %llu pairs",
-			      (unsigned)g->nodes.number, (unsigned long long)pairs);
+		gn_value_error(p, g->edges.at, "too many edges: %u nodes have only %llu pairs",
+			       (unsigned)g->nodes.number, (unsigned long long)pairs);
 }
 
 static void check_watts_strogatz(struct gn_planning *p, const struct gn_raw_generate *g)
@@ -86,11 +83,10 @@ static void check_watts_strogatz(struct gn_planning *p, const struct gn_raw_gene
 	if (!g->degree.at || !g->nodes.at)
 		return;
 	if (g->degree.number % 2)
-		gn_diag_error(p->diag, g->degree.at->loc, "degree must be even in a watts-strogatz graph");
+		gn_value_error(p, g->degree.at, "degree must be even in a watts-strogatz graph");
 	else if (g->degree.number >= g->nodes.number)
-		gn_diag_error(p->diag, g->degree.at->loc,
-			      "a graph with \"degree: %u\" needs more than %u nodes",
-			      (unsigned)g->degree.number, (unsigned)g->nodes.number);
+		gn_value_error(p, g->degree.at, "a graph with \"degree: %u\" needs more than %u nodes",
+			       (unsigned)g->degree.number, (unsigned)g->nodes.number);
 }
 
 static void check_graph(struct gn_planning *p, const struct gn_raw_generate *g)
@@ -115,9 +111,9 @@ static void check_graph(struct gn_planning *p, const struct gn_raw_generate *g)
 		return;
 	case GN_GRAPH_BARABASI_ALBERT:
 		if (g->edges.at && g->nodes.at && g->edges.number >= g->nodes.number)
-			gn_diag_error(p->diag, g->edges.at->loc,
-				      "a barabasi-albert graph with \"edges: %u\" needs more than %u nodes",
-				      (unsigned)g->edges.number, (unsigned)g->nodes.number);
+			gn_value_error(p, g->edges.at,
+				       "a barabasi-albert graph with \"edges: %u\" needs more than %u nodes",
+				       (unsigned)g->edges.number, (unsigned)g->nodes.number);
 		return;
 	case GN_GRAPH_WATTS_STROGATZ:
 		check_watts_strogatz(p, g);

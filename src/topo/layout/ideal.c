@@ -68,9 +68,9 @@ bool gn_planning_matrix_value(struct gn_planning *p, const struct gn_yaml *y, st
 		return good;
 	}
 	if (y->kind == GN_YAML_LIST)
-		gn_diag_error(p->diag, y->loc,
-			      "a value of the matrix must be a one-way delay such as 40ms, "
-			      "or a map such as {delay: 40ms, loss: 1%%}");
+		gn_value_error(p, y,
+			       "a value of the matrix must be a one-way delay such as 40ms, "
+			       "or a map such as {delay: 40ms, loss: 1%%}");
 	if (y->kind != GN_YAML_MAP)
 		return false;
 	gn_schema_walk_as(&gn_pair_schema, y, &raw, &p->arena, p->diag);
@@ -87,8 +87,8 @@ static void read_row(struct draft *d, const struct gn_yaml *row)
 	const bool known = resolve_key(p, row, &e.from);
 
 	if (row->kind != GN_YAML_MAP && row->kind != GN_YAML_BAD)
-		gn_diag_error(
-			p->diag, row->loc,
+		gn_value_error(
+			p, row,
 			"a row of the matrix must map hosts or groups to one-way delays, as in {us: 40ms}");
 	for (const struct gn_yaml *y = row->kind == GN_YAML_MAP ? row->first : NULL; y; y = y->next) {
 		bool good = resolve_key(p, y, &e.to) && known;
@@ -96,9 +96,8 @@ static void read_row(struct draft *d, const struct gn_yaml *row)
 		e.place = y->loc;
 		good &= gn_planning_matrix_value(p, y, &e.shape, &e.fields);
 		if (good && !e.from.group && !e.to.group && e.from.first == e.to.first)
-			gn_diag_error(p->diag, y->key_loc,
-				      "the path from %s to itself cannot be shaped; remove the entry",
-				      y->key);
+			gn_key_error(p, y, "the path from %s to itself cannot be shaped; remove the entry",
+				     y->key);
 		if (!good)
 			continue;
 		add_bounds(d, e.from.first, e.from.count);
@@ -117,8 +116,9 @@ static const struct gn_yaml *inline_table(struct gn_planning *p, const char *sec
 	struct gn_yaml *matrix = read && !p->nodes_missing ? read(p->reader, named, names, of_regions) : NULL;
 
 	if (!read)
-		gn_diag_error(p->diag, named->loc,
-			      "a latency table cannot be read here; write the delays as in {eu: {us: 40ms}}");
+		gn_value_error(
+			p, named,
+			"a latency table cannot be read here; write the delays as in {eu: {us: 40ms}}");
 	if (matrix)
 		gn_yaml_put(gn_yaml_get(p->tree, section), matrix);
 	return matrix;
@@ -130,9 +130,9 @@ const struct gn_yaml *gn_planning_matrix_map(struct gn_planning *p, const char *
 	if (matrix->kind == GN_YAML_SCALAR && !gn_yaml_is_null(matrix))
 		return inline_table(p, section, matrix, names);
 	if (matrix->kind != GN_YAML_MAP && matrix->kind != GN_YAML_BAD)
-		gn_diag_error(p->diag, matrix->loc,
-			      "\"matrix\" must be a map of one-way delays such as {eu: {us: 40ms}}, "
-			      "or the path of a latency table");
+		gn_value_error(p, matrix,
+			       "\"matrix\" must be a map of one-way delays such as {eu: {us: 40ms}}, "
+			       "or the path of a latency table");
 	return matrix->kind == GN_YAML_MAP ? matrix : NULL;
 }
 
@@ -302,7 +302,6 @@ static int plan_matrix(struct gn_planning *p, const struct gn_field *written)
 
 /* ---- the form of the network, and `network:` ---- */
 
-/* Return whether the file uses a feature that needs real hosts. */
 static bool needs_hosts(const struct gn_planning *p)
 {
 	const struct gn_raw_topology *raw = p->raw;
@@ -354,9 +353,9 @@ static void check_rounds(struct gn_planning *p)
 	struct gn_location last = { 0 };
 
 	if (paths_add_delay(&p->t))
-		gn_diag_error(p->diag, network->at->key_loc,
-			      "with \"clock: rounds\", messages arrive instantly; remove "
-			      "\"delay\" and \"jitter\" from the \"network\" section");
+		gn_key_error(p, network->at,
+			     "with \"clock: rounds\", messages arrive instantly; remove "
+			     "\"delay\" and \"jitter\" from the \"network\" section");
 	for (uint32_t l = 0; l < p->t.n_links; l++) {
 		struct gn_location at = p->link_places[l];
 
@@ -392,18 +391,18 @@ int gn_planning_network(struct gn_planning *p)
 	if (gn_is_pairwise(&p->t))
 		r = plan_ideal(p, network->items);
 	else if (network->at && p->raw->regions.at)
-		gn_diag_error(p->diag, network->at->key_loc,
-			      "the keys \"network\" and \"regions\" exclude each other; set delay and loss "
-			      "under \"regions.links\" and \"regions.matrix\"");
+		gn_key_error(p, network->at,
+			     "the keys \"network\" and \"regions\" exclude each other; set delay and loss "
+			     "under \"regions.links\" and \"regions.matrix\"");
 	else if (network->at && p->nets)
-		gn_diag_error(
-			p->diag, network->at->key_loc,
+		gn_key_error(
+			p, network->at,
 			"the keys \"network\" and \"networks\" exclude each other; shape the links to a "
 			"network with an entry of \"links\", such as {between: [db, default], delay: 5ms}");
 	else if (network->at && !p->raw->links.bad && !p->raw->generate.bad)
-		gn_diag_error(p->diag, network->at->key_loc,
-			      "the key \"network\" applies only to a topology "
-			      "without links; set delay and loss on the links");
+		gn_key_error(p, network->at,
+			     "the key \"network\" applies only to a topology "
+			     "without links; set delay and loss on the links");
 	if (g->clock.number == GN_CLOCK_ROUNDS) {
 		check_rounds(p);
 		check_number_of_rounds(p, g);

@@ -89,4 +89,7 @@ int gn_planning_naming(struct gn_planning *p);	      /* `hostname`, `aliases` an
 bool gn_planning_defer_access(struct gn_planning *p, const struct gn_raw_link *l,
 			      const struct gn_shape shape[2]);
 
+/* Validate and copy the names in @f. */
+const char *const *gn_planning_aliases(struct gn_planning *p, const struct gn_field *f);
+
 #endif

@@ -5,6 +5,8 @@
 
 #include "topo/layout/layout.h"
 
+/* ---- `spread:` ---- */
+
 struct place {
 	uint32_t node;
 	uint64_t weight; /* in millionths */
@@ -37,8 +39,8 @@ static int list_targets(struct gn_planning *p, const struct gn_field *over, stru
 			ret->weight += items[i].number; /* each item adds at most GN_NODES_MAX * 10^12 */
 		}
 		if (ret->n > p->limits->nodes) {
-			gn_diag_error(p->diag, items[i].at->loc, "the key \"over\" lists more than %u nodes",
-				      p->limits->nodes);
+			gn_value_error(p, items[i].at, "the key \"over\" lists more than %u nodes",
+				       p->limits->nodes);
 			return -EINVAL;
 		}
 	}
@@ -109,9 +111,9 @@ static int plan_spread(struct gn_planning *p, const struct gn_raw_link *l, const
 	int r = l->over.bad ? -EINVAL : list_targets(p, &l->over, &targets);
 
 	if (!r && found && !targets.n) {
-		gn_diag_error(p->diag, l->over.at->loc,
-			      "the key \"over\" must list at least one node "
-			      "to which the nodes in \"spread\" can be linked");
+		gn_value_error(p, l->over.at,
+			       "the key \"over\" must list at least one node "
+			       "to which the nodes in \"spread\" can be linked");
 		r = -EINVAL;
 	}
 	if (!r && found) {
@@ -149,9 +151,6 @@ static void apportion(uint64_t *shares, size_t n, uint32_t members)
 }
 
 /* ---- `links:` ---- */
-
-/* Plans `links:`: creates the links between nodes, expanding each group to its members, and numbers the
- * ports. */
 
 static uint64_t hash_shapes(const struct gn_shape shape[2])
 {
@@ -233,12 +232,12 @@ static int link_all(struct gn_planning *p, const struct gn_name *a, const struct
 static bool check_ends(struct gn_planning *p, const struct gn_raw_link *l)
 {
 	if (l->between.at && l->spread.at)
-		gn_diag_error(p->diag, l->spread.at->key_loc,
-			      "a link cannot have both of the keys \"between\" and \"spread\"");
+		gn_key_error(p, l->spread.at,
+			     "a link cannot have both of the keys \"between\" and \"spread\"");
 	else if (l->over.at && !l->spread.at)
-		gn_diag_error(p->diag, l->over.at->key_loc, "the key \"over\" requires the key \"spread\"");
+		gn_key_error(p, l->over.at, "the key \"over\" requires the key \"spread\"");
 	else if (l->spread.at && !l->over.at)
-		gn_diag_error(p->diag, l->spread.at->key_loc, "the key \"spread\" requires the key \"over\"");
+		gn_key_error(p, l->spread.at, "the key \"spread\" requires the key \"over\"");
 	else if (!l->between.at && !l->spread.at && !l->shape.raw.bad)
 		gn_diag_error(p->diag, l->shape.raw.loc,
 			      "a link needs the key \"between\" or "
@@ -361,7 +360,7 @@ int gn_planning_ports(struct gn_planning *p)
 
 enum { CLASSES_MAX = 64 }; /* per group */
 
-/* ---- assignment ---- */
+/* ---- the classes of nodes ---- */
 
 /* Draw each node's class in proportion to the places that are @left, so that all assignments with these sizes
  * are equally likely. @only has one row of @count flags per class. */
@@ -396,18 +395,16 @@ static bool can_divide(struct gn_planning *p, const struct gn_raw_node *n, uint3
 		if (classes[c].shape.raw.bad)
 			return false;
 	if (!n->classes.n || n->classes.n > CLASSES_MAX)
-		gn_diag_error(p->diag, n->classes.at->loc, "classes must be a list of 1 to %d classes",
-			      CLASSES_MAX);
+		gn_value_error(p, n->classes.at, "classes must be a list of 1 to %d classes", CLASSES_MAX);
 	else if (gn_is_pairwise(&p->t))
-		gn_diag_error(
-			p->diag, n->classes.at->key_loc,
+		gn_key_error(
+			p, n->classes.at,
 			"the key \"classes\" requires links; link the group to a router, or add \"regions\"");
 	else
 		return true;
 	return false;
 }
 
-/* Store the size of each class in @ret. */
 static void find_sizes(struct gn_planning *p, const struct gn_raw_node *n, uint32_t count, uint64_t *ret)
 {
 	const struct gn_raw_class *classes = n->classes.items;
@@ -450,7 +447,7 @@ void gn_planning_classes(struct gn_planning *p, const struct gn_raw_node *n, uin
 	}
 }
 
-/* ---- links ---- */
+/* ---- the shaping of classes ---- */
 
 /* The keys that a class sets on the uplink and on the downlink. */
 struct change {

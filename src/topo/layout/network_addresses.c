@@ -43,9 +43,9 @@ static bool parse(struct gn_planning *p, const struct gn_field *key, const struc
 {
 	if (gn_ip_parse(item->text, ret) && prefix == (strchr(item->text, '/') != NULL))
 		return true;
-	gn_diag_error(p->diag, item->at->loc, "%s must be %s, not \"%s\"", key->at->key,
-		      prefix ? "a prefix such as 172.28.0.0/16" : "an address such as 172.28.0.5",
-		      item->text);
+	gn_value_error(p, item->at, "%s must be %s, not \"%s\"", key->at->key,
+		       prefix ? "a prefix such as 172.28.0.0/16" : "an address such as 172.28.0.5",
+		       item->text);
 	return false;
 }
 
@@ -59,9 +59,9 @@ static bool read_pair(struct gn_planning *p, const struct gn_field *f, bool pref
 		if (!parse(p, f, &items[k], prefix, &ip))
 			return false;
 		if (ret[ip.family == AF_INET6].family) {
-			gn_diag_error(p->diag, items[k].at->loc,
-				      "%s can have one IPv4 and one IPv6 value; remove \"%s\"", f->at->key,
-				      items[k].text);
+			gn_value_error(p, items[k].at,
+				       "%s can have one IPv4 and one IPv6 value; remove \"%s\"", f->at->key,
+				       items[k].text);
 			return false;
 		}
 		ret[ip.family == AF_INET6] = prefix ? gn_ip_network(&ip) : ip;
@@ -92,14 +92,13 @@ static void read_subnets(struct gn_planning *p, struct gn_net *net)
 		const struct gn_net *other = subnet->family ? find_overlap(p->nets, subnet) : NULL;
 
 		if (subnet->family && !is_usable_subnet(subnet))
-			gn_diag_error(
-				p->diag, f->at->loc,
+			gn_value_error(
+				p, f->at,
 				"the subnet %s is reserved or has fewer than 4 addresses; use one such as 172.28.0.0/16",
 				GN_PREFIX(subnet));
 		else if (other)
-			gn_diag_error(p->diag, f->at->loc,
-				      "the subnet %s overlaps that of the network %s; use another",
-				      GN_PREFIX(subnet), other->name);
+			gn_value_error(p, f->at, "the subnet %s overlaps that of the network %s; use another",
+				       GN_PREFIX(subnet), other->name);
 		else
 			net->subnet[subnet - written] = *subnet;
 	}
@@ -150,12 +149,12 @@ static void claim(struct allocator *a, const struct gn_net *net, struct gn_ip *i
 		return;
 	ip->bits = subnet->bits;
 	if (!subnet->family)
-		gn_diag_error(a->p->diag, f->at->loc,
-			      "the network %s has no IPv6 subnet for %s; add one to its key \"subnet\"",
-			      net->name, GN_IP(ip));
+		gn_value_error(a->p, f->at,
+			       "the network %s has no IPv6 subnet for %s; add one to its key \"subnet\"",
+			       net->name, GN_IP(ip));
 	else if (!is_host_address(ip, subnet))
-		gn_diag_error(
-			a->p->diag, f->at->loc,
+		gn_value_error(
+			a->p, f->at,
 			"%s is not a host address in %s, the subnet of the network %s; change the address or the subnet",
 			GN_IP(ip), GN_PREFIX(subnet), net->name);
 	else {
@@ -254,8 +253,8 @@ static void number_net(const struct allocator *a, struct gn_net *net)
 				   *range = ranges[v6].family ? &ranges[v6] : subnet;
 
 		if (range->family && (!overlap(range, subnet) || range->bits < subnet->bits))
-			gn_diag_error(
-				a->p->diag, net->raw->ip_range.at->loc,
+			gn_value_error(
+				a->p, net->raw->ip_range.at,
 				"the ip_range %s is not within a subnet of the network %s; change one of them",
 				GN_PREFIX(range), net->name);
 		else if (range->family)

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans `nodes:`: creates nodes and groups, and registers their names. */
-#include <stdio.h>
 #include <string.h>
 
 #include "topo/layout/layout.h"
-#include "topo/clock_disk.h"
 #include "topo/programs/programs.h"
+#include "topo/schedule/schedule.h"
 
 static void report_duplicate(struct gn_planning *p, const char *name, struct gn_location at,
 			     struct gn_location by)
@@ -129,9 +128,8 @@ static void add_entry(struct gn_planning *p, const struct gn_raw_node *n)
 	const struct gn_yaml *for_groups = n->classes.at ? n->classes.at : n->first.at;
 
 	if (group.single && for_groups)
-		gn_diag_error(p->diag, for_groups->key_loc,
-			      "the key \"%s\" applies only to a group; add the key \"count\"",
-			      for_groups->key);
+		gn_key_error(p, for_groups, "the key \"%s\" applies only to a group; add the key \"count\"",
+			     for_groups->key);
 	add_group(p, &n->raw, &n->name, group.single ? 1 : n->count.number, group);
 	gn_planning_classes(p, n, first);
 }
@@ -170,13 +168,13 @@ int gn_planning_nodes(struct gn_planning *p)
 		const struct gn_raw_node *n = &nodes[i];
 
 		if (gn_is_pairwise(&p->t) && !n->raw.bad && !gn_is_end_host(n->kind.number))
-			gn_diag_error(p->diag, n->kind.at->loc,
-				      "a %s requires links; a topology without links can have only hosts",
-				      n->kind.text);
+			gn_value_error(p, n->kind.at,
+				       "a %s requires links; a topology without links can have only hosts",
+				       n->kind.text);
 		if (n->shared.number && !gn_bridges(n->kind.number))
-			gn_diag_error(p->diag, n->shared.at->loc,
-				      "the key \"shared\" applies only to a switch, "
-				      "whose links then share one rate limit");
+			gn_value_error(p, n->shared.at,
+				       "the key \"shared\" applies only to a switch, "
+				       "whose links then share one rate limit");
 		uint32_t first = p->t.n_nodes;
 
 		add_entry(p, n);
@@ -187,7 +185,7 @@ int gn_planning_nodes(struct gn_planning *p)
 		const struct gn_program *variables = program ? NULL : gn_planning_node_variables(p, n);
 
 		if (program)
-			gn_planning_clock_disk(p, n, program);
+			gn_planning_preparations(p, n, program);
 		gn_planning_sysctls(p, n, &sysctls);
 		gn_planning_published_ports(p, n, first);
 		for (uint32_t v = first; p->nodes && v < p->t.n_nodes; v++) {

@@ -4,13 +4,10 @@
 #include <math.h>
 #include <string.h>
 
-#include "config/network_keys.h"
 #include "topo/graph.h"
 #include "topo/layout/layout.h"
 #include "topo/cities.h"
 #include "util/transliterate.h"
-
-/* The state of the planning steps of regions.h. */
 
 struct gn_region_site {
 	struct gn_city city; /* .name is NULL if the position is unknown */
@@ -41,8 +38,6 @@ static inline struct gn_regions_draft *gn_regions_draft(const struct gn_planning
 	return (struct gn_regions_draft *)p->t.regions;
 }
 
-/* Plans `regions:`: creates the routers of the regions and the links between them. */
-
 /* ---- the list of regions ---- */
 
 static bool read_degrees(struct gn_planning *p, const struct gn_field *f, int max, double *ret)
@@ -52,8 +47,8 @@ static bool read_degrees(struct gn_planning *p, const struct gn_field *f, int ma
 	*ret = strtod(f->text, &end);
 	if (end != f->text && !*end && fabs(*ret) <= max)
 		return true;
-	gn_diag_error(p->diag, f->at->loc, "%s must be a number of degrees from -%d to %d, not \"%s\"",
-		      f->at->key, max, max, f->text);
+	gn_value_error(p, f->at, "%s must be a number of degrees from -%d to %d, not \"%s\"", f->at->key, max,
+		       max, f->text);
 	return false;
 }
 
@@ -74,9 +69,8 @@ static void locate(struct gn_planning *p, const struct gn_raw_region *raw, struc
 	else if (!coordinates && city)
 		site->city = *city;
 	else if (!coordinates && raw->city.at)
-		gn_diag_error(p->diag, raw->city.at->loc,
-			      "unknown city \"%s\"%s; gossipnet regions lists them", raw->city.text,
-			      gn_city_suggest(p->diag, &p->arena, raw->city.text));
+		gn_value_error(p, raw->city.at, "unknown city \"%s\"%s; gossipnet regions lists them",
+			       raw->city.text, gn_city_suggest(p->diag, &p->arena, raw->city.text));
 }
 
 static bool add_region(struct gn_planning *p, struct gn_regions_draft *d, const struct gn_yaml *y)
@@ -96,8 +90,8 @@ static bool add_region(struct gn_planning *p, struct gn_regions_draft *d, const 
 			gn_arena_format(&p->arena, "%s", gn_place_name(raw.name.text, name, sizeof(name)));
 		raw.raw.bad |= raw.name.bad = gn_name_error(raw.name.text) != NULL;
 		if (raw.name.bad)
-			gn_diag_error(p->diag, raw.name.at->loc, "name \"%s\" %s", raw.name.at->text,
-				      gn_name_error(raw.name.text));
+			gn_value_error(p, raw.name.at, "name \"%s\" %s", raw.name.at->text,
+				       gn_name_error(raw.name.text));
 	}
 	gn_planning_add_group(p, &raw.raw, &raw.name, 1, true, GN_ROUTER);
 	if (p->t.n_nodes == router || gn_diag_count(p->diag) != errors)
@@ -125,9 +119,8 @@ static struct gn_regions_draft *draft_new(struct gn_arena *arena, size_t n)
 static bool read_names(struct gn_planning *p, const struct gn_yaml *names)
 {
 	if (names->kind != GN_YAML_LIST || !names->n || names->n > GN_REGIONS_MAX) {
-		gn_diag_error(p->diag, names->loc,
-			      "%s must be a list of 1 to %d regions, as in [frankfurt, tokyo]", names->key,
-			      GN_REGIONS_MAX);
+		gn_value_error(p, names, "%s must be a list of 1 to %d regions, as in [frankfurt, tokyo]",
+			       names->key, GN_REGIONS_MAX);
 		return false;
 	}
 	struct gn_regions_draft *d = draft_new(&p->arena, names->n);
@@ -143,7 +136,7 @@ static bool read_names(struct gn_planning *p, const struct gn_yaml *names)
 }
 
 /* Return the index of the region called @name, or GN_NONE after reporting an error at @at. */
-static uint32_t planning_find_region(struct gn_planning *p, const char *name, struct gn_location at)
+static uint32_t find_region(struct gn_planning *p, const char *name, struct gn_location at)
 {
 	const struct gn_regions *r = p->t.regions;
 	struct gn_word_list all = { .n = 0 };
@@ -181,7 +174,7 @@ static void change_pair(struct gn_region_pair *pair, const struct gn_shape *valu
 static void read_value(struct gn_planning *p, uint32_t a, const struct gn_yaml *y, bool reverse)
 {
 	struct gn_regions_draft *d = gn_regions_draft(p);
-	const uint32_t b = planning_find_region(p, y->key, y->key_loc), n = d->plan.n;
+	const uint32_t b = find_region(p, y->key, y->key_loc), n = d->plan.n;
 	struct gn_pair_shape value = { 0 };
 	uint32_t fields;
 
@@ -194,8 +187,8 @@ static void read_value(struct gn_planning *p, uint32_t a, const struct gn_yaml *
 	else if (fields == GN_SHAPE_DELAY)
 		set_within(&d->all[a], shape.delay);
 	else
-		gn_diag_error(
-			p->diag, y->loc,
+		gn_value_error(
+			p, y,
 			"within a region, the matrix sets only a delay; link the nodes to %s under \"links\"",
 			y->key);
 }
@@ -207,11 +200,11 @@ static void read_matrix(struct gn_planning *p, const struct gn_yaml *matrix)
 
 	for (int reverse = 1; reverse >= 0 && gn_diag_count(p->diag) == errors; reverse--)
 		for (const struct gn_yaml *row = matrix->first; row; row = row->next) {
-			const uint32_t a = planning_find_region(p, row->key, row->key_loc);
+			const uint32_t a = find_region(p, row->key, row->key_loc);
 
 			if (row->kind != GN_YAML_MAP)
-				gn_diag_error(
-					p->diag, row->loc,
+				gn_value_error(
+					p, row,
 					"a row of the matrix must map regions to one-way delays, as in {us: 40ms}");
 			for (const struct gn_yaml *y = row->first; y && y->key && a != GN_NONE; y = y->next)
 				read_value(p, a, y, reverse);
@@ -354,7 +347,7 @@ static void report_second_links(struct gn_planning *p, const struct gn_regions *
 }
 
 /* Link the regions that `links:` has not linked. Return 0, -ENOMEM or -E2BIG. */
-static int planning_mesh(struct gn_planning *p)
+static int plan_mesh(struct gn_planning *p)
 {
 	struct gn_regions_draft *d = gn_regions_draft(p);
 	const uint32_t n = d->plan.n;
@@ -376,7 +369,7 @@ static int planning_mesh(struct gn_planning *p)
 	return r;
 }
 
-/* Assigns nodes to regions, and attaches them to the regions' routers. */
+/* ---- the nodes of the regions ---- */
 
 /* An entry of `nodes:`. */
 struct entry {
@@ -421,15 +414,14 @@ static bool read_regions(struct gn_planning *p, const struct gn_yaml *y, struct 
 			  p->diag);
 	*ret = link.over;
 	if (!ret->bad && !ret->n)
-		gn_diag_error(p->diag, y->loc, "region is empty; name a region, or remove the key");
+		gn_value_error(p, y, "region is empty; name a region, or remove the key");
 	for (uint32_t i = 0; !ret->bad && i < ret->n; i++) {
 		const struct gn_field *name = (const struct gn_field *)ret->items + i;
-		const uint32_t region = planning_find_region(p, name->text, name->at->loc);
+		const uint32_t region = find_region(p, name->text, name->at->loc);
 
 		if (region != GN_NONE && seen[region])
-			gn_diag_error(p->diag, name->at->loc,
-				      "%s is listed twice; use a weight, as in {%s: 2}", name->text,
-				      name->text);
+			gn_value_error(p, name->at, "%s is listed twice; use a weight, as in {%s: 2}",
+				       name->text, name->text);
 		if (region == GN_NONE || seen[region])
 			return false;
 		seen[region] = true;
@@ -463,7 +455,7 @@ static void place_as_written(struct placement *s, const struct gn_yaml *y, struc
 	for (uint32_t i = 0; i < e->nodes.count; i++)
 		left += !s->p->nodes[v + i].region;
 	if (y->kind == GN_YAML_SCALAR) {
-		const uint32_t region = planning_find_region(s->p, y->text, y->loc);
+		const uint32_t region = find_region(s->p, y->text, y->loc);
 
 		while (region != GN_NONE && left--)
 			put_next(s, &v, region);
@@ -495,7 +487,7 @@ static void place_classes(struct placement *s, const struct gn_field *classes)
 
 		if (c->shape.raw.bad || !c->region.at || !gn_names_resolve(&s->p->names, c->name.text, &name))
 			continue;
-		const uint32_t region = planning_find_region(s->p, c->region.text, c->region.at->loc);
+		const uint32_t region = find_region(s->p, c->region.text, c->region.at->loc);
 
 		for (uint32_t v = name.first; region != GN_NONE && v < name.first + name.count; v++)
 			if (gn_name_includes(&name, v) && !s->p->nodes[v].region)
@@ -653,7 +645,7 @@ int gn_planning_regions(struct gn_planning *p)
 	GN_CLEANUP(gn_free_p) bool *linked = gn_alloc(p->t.n_nodes, sizeof(*linked));
 	GN_CLEANUP(gn_free_p) struct entry *entries = gn_alloc(p->raw->nodes.n, sizeof(*entries));
 	struct placement s = { .p = p, .regions = p->t.regions, .linked = linked, .entries = entries };
-	const int r = planning_mesh(p);
+	const int r = plan_mesh(p);
 
 	for (uint32_t l = 0; !r && l < p->t.n_links; l++)
 		linked[p->links[l].node[0]] = linked[p->links[l].node[1]] = true;

@@ -14,8 +14,8 @@ static void check_keys(struct gn_planning *p, const struct gn_raw_node *n)
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(of_owner); i++)
 		if (of_owner[i]->at)
-			gn_diag_error(
-				p->diag, of_owner[i]->at->key_loc,
+			gn_key_error(
+				p, of_owner[i]->at,
 				"%s uses the network of %s, so it cannot have the key \"%s\"; move the key there",
 				n->name.text, n->sidecar_of.text, of_owner[i]->at->key);
 }
@@ -49,8 +49,8 @@ static void follow_chains(struct gn_planning *p, const struct gn_raw_node *n, co
 			p->nodes[v].sidecar_of = p->nodes[gn_network_owner(&p->t, v)].sidecar_of;
 			if (steps < p->t.n_groups)
 				continue;
-			gn_diag_error(p->diag, n->sidecar_of.at->loc,
-				      "the sidecars form a cycle; name a host that has its own network");
+			gn_value_error(p, n->sidecar_of.at,
+				       "the sidecars form a cycle; name a host that has its own network");
 			return;
 		}
 	}

@@ -7,7 +7,6 @@
 #include "topo/schedule/selectors.h"
 #include "topo/load/warnings.h"
 
-/* Return whether a simulation acts on all sysctls of the topology. */
 static bool sysctls_are_simulated(const struct gn_planning *p)
 {
 	if (!p->nodes || !gn_cluster_of(&p->t).streams)

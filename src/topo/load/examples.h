@@ -4,8 +4,6 @@
 #ifndef GN_TOPO_LOAD_EXAMPLES_H
 #define GN_TOPO_LOAD_EXAMPLES_H
 
-#include <stdio.h>
-
 #include "util/err.h"
 
 #define GN_TOPOLOGIES ".yaml"

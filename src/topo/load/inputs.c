@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config/decode.h"
 #include "topo/load/load.h"
 #include "topo/plan/planning.h"
 #include "util/version.h"

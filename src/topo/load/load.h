@@ -4,8 +4,6 @@
 #ifndef GN_TOPO_LOAD_LOAD_H
 #define GN_TOPO_LOAD_LOAD_H
 
-#include <stdio.h>
-
 #include "topo/evaluation/capture.h"
 #include "topo/plan/options.h"
 #include "topo/schedule/actions.h"
@@ -76,5 +74,10 @@ bool gn_override_has_key(const char *assignment, const char *keys);
 /* Derive a topology name from a path: strip the directory and the .yaml suffix, and replace the characters
  * that are not allowed in a name. */
 void gn_name_of_file(const char *file, char ret[GN_NODE_NAME_MAX + 1]);
+
+struct gn_planning;
+
+/* Make all paths absolute, so that the resolved topology refers to the same files wherever it is stored. */
+void gn_make_paths_absolute(struct gn_planning *p);
 
 #endif

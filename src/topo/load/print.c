@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* Prints the output of `gossipnet plan`: one element per line, with the element's type as the first word. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/program_keys.h"
-#include "config/shape.h"
 #include "topo/check.h"
 #include "topo/client.h"
 #include "topo/load/load.h"
 #include "topo/hosts.h"
-#include "topo/topology.h"
 #include "topo/networks.h"
 #include "topo/plan/planning.h"
 #include "topo/published_ports.h"
-#include "topo/regions.h"
+#include "topo/load/warnings.h"
 #include "topo/schedule/selectors.h"
 #include "topo/trigger.h"
-#include "topo/load/warnings.h"
 #include "util/ip.h"
 #include "util/printable.h"
 
@@ -37,7 +33,6 @@ static void print_escaped(FILE *f, const char *before, const char *text)
 	fprintf(f, "%s%s", before, line);
 }
 
-/* Print the range of the members' peer counts. */
 static void print_peer_counts(const struct gn_gossip *g, FILE *f)
 {
 	uint32_t min = UINT32_MAX, max = 0;
@@ -56,7 +51,6 @@ static void print_peer_counts(const struct gn_gossip *g, FILE *f)
 		fprintf(f, ", counted %u", g->n_counted);
 }
 
-/* Print the seed members, which the other members contact to join. */
 static void print_seeds(const struct gn_topology *t, FILE *f)
 {
 	char text[GN_NODE_NAME_MAX + 1];
@@ -94,19 +88,19 @@ static void print_gossip(const struct gn_topology *t, FILE *f)
 	fprintf(f, "gossip %s: members %u", g->protocol->name, g->n_members);
 	if (g->protocol->fans_out)
 		fprintf(f, ", fanout %u", g->fanout);
-	fprintf(f, ", period %s, clock %s", duration_text(g->period, text), gn_clock_name(g->clock));
+	fprintf(f, ", period %s, clock %s", duration_text(g->period, text), gn_clock_names[g->clock]);
 	if (g->forget_after)
 		fprintf(f, ", forget after %u rounds", g->forget_after);
 	if (g->lost_interest_ppm)
 		fprintf(f, ", forget with probability %s",
 			gn_unit_format(GN_QUANTITY_DECIMAL, g->lost_interest_ppm, text));
-	fprintf(f, ", overlay %s", gn_overlay_name(g->overlay));
+	fprintf(f, ", overlay %s", gn_overlay_names[g->overlay]);
 	if (g->first_peer)
 		print_peer_counts(g, f);
 	if (g->avoid_last)
 		fprintf(f, ", memory");
 	if (gn_cluster_of(t).streams)
-		fprintf(f, ", streams %s", gn_congestion_control_name(g->congestion_control));
+		fprintf(f, ", streams %s", gn_congestion_control_names[g->congestion_control]);
 	print_seeds(t, f);
 	fprintf(f, "\n");
 	for (uint32_t i = 0; i < g->protocol->n_parameters; i++) {
@@ -138,7 +132,7 @@ static void print_header(const struct gn_topology *t, FILE *f)
 		: t->stays_up	  ? ", until exited"
 		: t->until_done	  ? ", until done"
 				  : "",
-		gn_log_name(t->log));
+		gn_log_names[t->log]);
 	print_gossip(t, f);
 	gn_origin_text(t, origin);
 	fprintf(f, "events %u%s%s\n", t->n_events, *origin ? ", from " : "", origin);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "config/keys.h"
-#include "topo/load/load.h"
 #include "util/printable.h"
 
 enum { ERRORS_MAX = 200, NODES_MAX = 1000, LINKS_MAX = 2000, BYTES_MAX = 1 << 20 };

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/load/warnings.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "config/units.h"
 #include "util/util.h"
 

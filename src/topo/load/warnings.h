@@ -10,41 +10,38 @@
 #include "topo/schedule/partitions.h"
 #include "topo/topology.h"
 
-/* Warning about links that a LAN's spanning tree blocks. Users who build a ring of switches often expect
- * packets to take the shorter path around the ring. */
-
 enum { GN_BLOCKED_TEXT = 1024 };
 
-/* Format a warning that names the links blocked by a spanning tree, the resulting delay between their
- * ends, and a remedy. Return the number of blocked links; if it is 0, the text is "". */
+/*
+ * Format a warning that names the links blocked by a spanning tree, the resulting delay between their ends,
+ * and a remedy. Users often expect packets to take the shorter path around a ring of switches. Return the
+ * number of blocked links; if it is 0, the text is "".
+ */
 uint32_t gn_blocked_links_warning(const struct gn_topology *t, char ret[GN_BLOCKED_TEXT]);
-
-/* Warning about links whose netem delay correlation (the key `correlation`) has no effect, for example
- * because the jitter is too small. Both netem and the simulator accept such a setting silently. */
 
 enum { GN_CORRELATION_TEXT = 512 };
 
-/* Format a warning that names the first link whose `correlation` has no effect, the reason, and a remedy.
- * Return the number of affected link directions; if it is 0, the text is "". */
+/*
+ * Format a warning that names the first link whose `correlation` has no effect, the reason, and a remedy.
+ * Both netem and the simulator accept such a setting silently. Return the number of affected link directions;
+ * if it is 0, the text is "".
+ */
 uint32_t gn_correlation_warning(const struct gn_topology *t, char ret[GN_CORRELATION_TEXT]);
-
-/* Warning about events that are published faster than gossip messages can carry them. The backlog then
- * grows, and some events never spread, however long the run lasts. */
 
 enum { GN_BACKLOG_TEXT = 400 };
 
-/* Check whether the topology publishes events faster than a node's size-limited gossip messages can carry
- * them. If so, write a warning to @ret and return true. Otherwise set @ret to "" and return false. */
+/*
+ * Check whether the topology publishes events faster than a node's size-limited gossip messages can carry
+ * them, so that some never spread. If so, write a warning to @ret and return true. Otherwise set @ret to ""
+ * and return false.
+ */
 bool gn_backlog_warning(const struct gn_topology *t, char ret[GN_BACKLOG_TEXT]);
-
-/* Describes the node that publishes a run's events (the updates that gossip spreads). An event spreads
- * unusually fast from a node with many gossip peers, which can bias a result without the user noticing. */
 
 enum { GN_ORIGIN_TEXT = GN_NODE_NAME_MAX + 80 };
 
 /**
  * gn_origin_text() - describe the node that publishes the topology's events, if that choice may affect how
- * fast they spread.
+ * fast they spread. A node with many gossip peers can bias a result without the user noticing.
  * @ret: receives a text such as "random nodes" or "n1, which has 812 partners, 3.0 on average". It is ""
  * if several named nodes publish, or one node with a roughly average number of gossip peers.
  *
@@ -53,8 +50,7 @@ enum { GN_ORIGIN_TEXT = GN_NODE_NAME_MAX + 80 };
  */
 double gn_origin_text(const struct gn_topology *t, char ret[GN_ORIGIN_TEXT]);
 
-/* Finds the keys of a topology file that the simulator or a live run ignores or rejects, according to the
- * key table (config/key_support.h). */
+/* ---- keys that the simulator or a live run ignores or rejects (config/key_support.h) ---- */
 
 struct gn_planning;
 

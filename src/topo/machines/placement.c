@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Orders the nodes of a distributed run by their distance, assigns them to machines and prints the result. */
+/*
+ * Assigns the nodes of a distributed run to machines, and describes the links that cross.
+ *
+ * The nodes are merged into clusters, beginning with the shortest delays. A level says how many of these
+ * merges are done. A binary search finds the highest level whose clusters fit on the machines within a
+ * tolerance, which makes the shortest delay between machines as long as possible. The packing ignores which
+ * clusters are neighbors, so a last step deals them out again in the order by distance.
+ */
 #include "topo/machines/placement.h"
 
 #include <math.h>
@@ -9,7 +16,6 @@
 #include "link/pair_rules.h"
 #include "topo/client.h"
 #include "topo/container.h"
-#include "topo/ethernet.h"
 #include "topo/load/load.h"
 #include "topo/plan/planning.h"
 #include "util/heap.h"
@@ -132,7 +138,7 @@ static void transit_done(struct transit *x)
 	free(x->is_hop);
 }
 
-/* Orders the nodes by their distance from each other. */
+/* ---- the order by distance ---- */
 
 /* The gap between nodes that must be on one machine. It is less than any delay. */
 enum { GN_GAP_INSEPARABLE = -1 };
@@ -349,12 +355,7 @@ static void order_nodes(const struct gn_topology *t, struct gn_ordered_node *ret
 	free(g.heap);
 }
 
-/*
- * The nodes are merged into clusters, beginning with the shortest delays. A level says how many of these
- * merges are done. A binary search finds the highest level whose clusters fit on the machines within a
- * tolerance, which makes the shortest delay between machines as long as possible. The packing ignores which
- * clusters are neighbors, so a last step deals them out again in the order by distance.
- */
+/* ---- clusters ---- */
 
 #define TOLERANCE	1.1	      /* of a machine's load, relative to the best balance */
 #define SHORT_DELAY	(5 * GN_MSEC) /* a real path may be too slow for a shorter delay */
@@ -822,6 +823,8 @@ void gn_topology_set_placement(struct gn_topology *t, const struct gn_placement 
 	*copy = (struct gn_placement){ machines, p->n_machines, machine_of, p->here };
 	t->placement = copy;
 }
+
+/* ---- crossings ---- */
 
 enum { RANGES_PRINTED = 12, CROSSINGS_PRINTED = 20 };
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Assigns the nodes of a distributed run to machines. */
+/*
+ * Assigns the nodes of a distributed run to machines. Every process has the whole plan, and the placement
+ * only says which nodes it builds, so addresses, routes, peers and random numbers are those of a local run.
+ */
 #ifndef GN_TOPO_MACHINES_PLACEMENT_H
 #define GN_TOPO_MACHINES_PLACEMENT_H
 

@@ -30,8 +30,8 @@ static bool check_class(struct gn_planning *p, const struct gn_field *written, c
 {
 	if (!name->only || memchr(name->only, 1, name->count))
 		return true;
-	gn_diag_error(p->diag, written->at->loc,
-		      "the class %s has no nodes; raise its weight or the group's count", name->text);
+	gn_value_error(p, written->at, "the class %s has no nodes; raise its weight or the group's count",
+		       name->text);
 	return false;
 }
 
@@ -65,13 +65,12 @@ bool gn_planning_resolve_any(struct gn_planning *p, const struct gn_field *writt
 	if (group && group->broken)
 		return false;
 	if (group)
-		gn_diag_error(p->diag, written->at->loc,
-			      "unknown node \"%s\": the group %s has the nodes %s%d to %s%u", written->text,
-			      group->text, group->text, !group->from_zero, group->text,
-			      group->count - group->from_zero);
+		gn_value_error(p, written->at, "unknown node \"%s\": the group %s has the nodes %s%d to %s%u",
+			       written->text, group->text, group->text, !group->from_zero, group->text,
+			       group->count - group->from_zero);
 	else
-		gn_diag_error(p->diag, written->at->loc, "unknown node or group \"%s\"%s", written->text,
-			      suggest(p, written->text));
+		gn_value_error(p, written->at, "unknown node or group \"%s\"%s", written->text,
+			       suggest(p, written->text));
 	return false;
 }
 
@@ -80,9 +79,9 @@ bool gn_planning_resolve(struct gn_planning *p, const struct gn_field *written, 
 	if (!gn_planning_resolve_any(p, written, ret))
 		return false;
 	if (ret->only)
-		gn_diag_error(p->diag, written->at->loc,
-			      "the class %s cannot be used here; name a node, or the whole group %s",
-			      written->text, gn_group_of(&p->t, ret->first)->name);
+		gn_value_error(p, written->at,
+			       "the class %s cannot be used here; name a node, or the whole group %s",
+			       written->text, gn_group_of(&p->t, ret->first)->name);
 	return !ret->only;
 }
 
@@ -141,8 +140,8 @@ static int append_class(struct gn_planning *p, const struct gn_field *written, c
 		if (gn_name_includes(name, v) && (all || is_in_part(&p->t.nodes[v], part)))
 			append_node(p, v, list);
 	if (list->n == before && (!p->members_invalid || !gn_diag_has_errors(p->diag)))
-		gn_diag_error(p->diag, written->at->loc, "the class %s has no %s; name another class",
-			      name->text, wanted[part]);
+		gn_value_error(p, written->at, "the class %s has no %s; name another class", name->text,
+			       wanted[part]);
 	return list->n > before ? 0 : -EINVAL;
 }
 
@@ -168,9 +167,9 @@ int gn_planning_expand(struct gn_planning *p, const struct gn_field *written, en
 	if (list->n > before)
 		return 0;
 	if (!p->members_invalid || !gn_diag_has_errors(p->diag))
-		gn_diag_error(p->diag, written->at->loc,
-			      "the region %s has no %s; place one there with the key \"region\"",
-			      region->name, wanted[part]);
+		gn_value_error(p, written->at,
+			       "the region %s has no %s; place one there with the key \"region\"",
+			       region->name, wanted[part]);
 	return -EINVAL;
 }
 
@@ -187,7 +186,7 @@ void gn_planning_command(struct gn_planning *p, const struct gn_field *written, 
 	if (!written->at || written->bad)
 		return;
 	if (!written->n || !*items[0].text) {
-		gn_diag_error(p->diag, written->at->loc, "the command is empty");
+		gn_value_error(p, written->at, "the command is empty");
 		return;
 	}
 	const char **words = gn_arena_alloc(&p->arena, (before + written->n + 1) * sizeof(*words));

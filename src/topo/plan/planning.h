@@ -14,7 +14,6 @@
 #include "topo/ethernet.h"
 #include "topo/plan/options.h"
 #include "topo/regions.h"
-#include "util/rand.h"
 
 struct gn_lan {
 	uint32_t prefix; /* prefix of the LAN's address block */
@@ -86,6 +85,10 @@ struct gn_planning {
 	uint32_t *by_address; /* hosts and routers, sorted by address */
 	uint32_t n_addresses;
 };
+
+/* Report an error at the YAML value @y, or at its key. */
+#define gn_value_error(p, y, ...) gn_diag_error((p)->diag, (y)->loc, __VA_ARGS__)
+#define gn_key_error(p, y, ...)	  gn_diag_error((p)->diag, (y)->key_loc, __VA_ARGS__)
 
 /* Copy a map or a list of NAME=VALUE strings. If @written has errors, *@ret_n is 0. */
 void gn_planning_texts(struct gn_planning *p, const struct gn_field *written,

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans `clients:`: their nodes, targets, times, requests and workloads. */
-
 #include <inttypes.h>
 #include <string.h>
 
-#include "config/program_keys.h"
 #include "config/units.h"
 #include "topo/client.h"
 #include "topo/hosts.h"
@@ -32,18 +30,17 @@ static void resolve(struct gn_planning *p, const struct gn_field *written, enum 
 	uint32_t n = 0;
 
 	if (written->at && !written->n)
-		gn_diag_error(p->diag, written->at->loc, "%s is empty; name a node or group",
-			      written->at->key);
+		gn_value_error(p, written->at, "%s is empty; name a node or group", written->at->key);
 	for (uint32_t i = 0; i < written->n; i++, list.n = 0) {
 		if (gn_planning_expand(p, &items[i], part, &list) || !list.of->count)
 			continue;
 		if (gn_bridges(p->nodes[list.of->first].kind))
-			gn_diag_error(p->diag, items[i].at->loc,
-				      "%s is a switch or hub, which has no address; name a host or router",
-				      items[i].text);
+			gn_value_error(p, items[i].at,
+				       "%s is a switch or hub, which has no address; name a host or router",
+				       items[i].text);
 		else if (list.n * list.of->count > max - n) /* one group, or several single nodes */
-			gn_diag_error(p->diag, items[i].at->loc, "%s names too many nodes; the limit is %u",
-				      written->at->key, max);
+			gn_value_error(p, items[i].at, "%s names too many nodes; the limit is %u",
+				       written->at->key, max);
 		else
 			for (const struct gn_name *name = list.of; name < list.of + list.n; name++)
 				for (uint32_t k = 0; k < name->count; k++)
@@ -63,8 +60,8 @@ static void find_stateful(struct draft *d, const struct gn_field *state, uint32_
 		if (gn_reports_states(t, v, state->text))
 			(*ret)[d->c->n_targets++] = v;
 	if (!d->c->n_targets || d->c->n_targets > GN_CLIENT_TARGETS_MAX)
-		gn_diag_error(
-			d->p->diag, state->at->key_loc, "%s",
+		gn_key_error(
+			d->p, state->at, "%s",
 			d->c->n_targets
 				? "too many nodes have a state; name the servers with \"among\""
 				: "no node has a state; add the key \"state\" to the servers' entry under \"nodes\"");
@@ -79,9 +76,9 @@ static void choose_targets(struct draft *d, const struct gn_raw_target *raw, uin
 	c->nearest = raw->nearest.at;
 	c->state = raw->state.text;
 	if (c->nearest && (raw->among.at || d->raw->spread.number))
-		gn_diag_error(d->p->diag, named->at->key_loc,
-			      "the keys \"nearest\" and \"%s\" exclude each other; remove one of them",
-			      raw->among.at ? "among" : "spread");
+		gn_key_error(d->p, named->at,
+			     "the keys \"nearest\" and \"%s\" exclude each other; remove one of them",
+			     raw->among.at ? "among" : "spread");
 	else if (c->state ? !*c->state : !named->at)
 		gn_diag_error(d->p->diag, raw->raw.loc,
 			      "the target needs a state or servers, as in {state: leader} or {nearest: db}");
@@ -93,9 +90,9 @@ static void choose_targets(struct draft *d, const struct gn_raw_target *raw, uin
 	for (uint32_t i = 0; c->state && i < c->n_targets; i++) {
 		if (gn_reports_states(&d->p->t, (*ret)[i], c->state))
 			continue;
-		gn_diag_error(d->p->diag, raw->state.at->key_loc,
-			      "%s has no state to follow; add the key \"state\" to its entry under \"nodes\"",
-			      d->p->nodes[(*ret)[i]].name);
+		gn_key_error(d->p, raw->state.at,
+			     "%s has no state to follow; add the key \"state\" to its entry under \"nodes\"",
+			     d->p->nodes[(*ret)[i]].name);
 		break;
 	}
 }
@@ -120,9 +117,9 @@ static void plan_nodes(struct draft *d)
 			d->p->reader, d->raw->spread.at->key_loc,
 			"\"spread\" has no effect unless the client has several nodes and several targets");
 	if (c->first <= GN_CLIENT_INSTANCES_MAX && c->first + c->n_nodes > GN_CLIENT_INSTANCES_MAX)
-		gn_diag_error(d->p->diag, d->raw->node.at->loc,
-			      "too many clients (each counts once per node); the limit is %d",
-			      GN_CLIENT_INSTANCES_MAX);
+		gn_value_error(d->p, d->raw->node.at,
+			       "too many clients (each counts once per node); the limit is %d",
+			       GN_CLIENT_INSTANCES_MAX);
 }
 
 /* ---- times ---- */
@@ -135,8 +132,8 @@ static void plan_times(struct draft *d)
 	char text[2][GN_UNIT_TEXT];
 
 	if (raw->rate.at && raw->every.at)
-		gn_diag_error(d->p->diag, raw->every.at->key_loc,
-			      "the keys \"rate\" and \"every\" exclude each other; remove one of them");
+		gn_key_error(d->p, raw->every.at,
+			     "the keys \"rate\" and \"every\" exclude each other; remove one of them");
 	c->interval = raw->every.at ? raw->every.number
 				    : (GN_SEC * GN_DECIMAL_ONE + raw->rate.number - 1) / raw->rate.number;
 	c->timeout = raw->timeout.number;
@@ -167,17 +164,17 @@ static void check_variables(struct draft *d, const struct gn_exchange_plan *x, c
 {
 	if (gn_exchange_uses(x, "{VALUE") || gn_exchange_uses(x, "{TARGET") ||
 	    gn_exchange_uses(x, "{TARGET_IP"))
-		gn_diag_error(d->p->diag, key->loc,
-			      "$VALUE, $TARGET and $TARGET_IP are replaced in the text and are not in the "
-			      "environment; write them without braces");
+		gn_value_error(d->p, key,
+			       "$VALUE, $TARGET and $TARGET_IP are replaced in the text and are not in the "
+			       "environment; write them without braces");
 	else if (d->c->workload.model && (gn_exchange_uses(x, "{KEY") || gn_exchange_uses(x, "{OLD")))
-		gn_diag_error(
-			d->p->diag, key->loc,
+		gn_value_error(
+			d->p, key,
 			"$KEY and $OLD are replaced in the text and are not in the environment; write them "
 			"without braces");
 	else if (gn_exchange_uses_target(x) && !d->raw->target.at)
-		gn_diag_error(
-			d->p->diag, key->key_loc,
+		gn_key_error(
+			d->p, key,
 			"the request goes to $TARGET, but the client has no target; add the key \"target\"");
 }
 
@@ -190,14 +187,14 @@ static void plan_driver(struct draft *d, const struct gn_raw_exchange *raw, stru
 	d->uses_driver = true;
 	ret->kind = GN_EXCHANGE_DRIVER;
 	if (!command->at) {
-		gn_diag_error(d->p->diag, own->at->key_loc,
-			      "the client has no driver; give it the key \"driver\" with a command");
+		gn_key_error(d->p, own->at,
+			     "the client has no driver; give it the key \"driver\" with a command");
 		return;
 	}
 	gn_planning_command(d->p, command, &ret->command);
 	if (gn_exchange_uses_target(&(struct gn_exchange_plan){ .command = ret->command }))
-		gn_diag_error(
-			d->p->diag, command->at->loc,
+		gn_value_error(
+			d->p, command->at,
 			"a driver starts once and gets the target with each request; remove the variable");
 	ret->text = ret->command ? gn_planning_command_text(d->p, command) : NULL;
 	ret->host = d->raw->target.at ? "$TARGET" : NULL;
@@ -268,9 +265,9 @@ static void check_target(struct draft *d)
 	for (uint32_t f = 0; f < GN_WORKLOAD_FUNCTIONS; f++)
 		if (gn_exchange_uses_target(&c->workload.operations[f].exchange))
 			return;
-	gn_diag_error(d->p->diag, d->raw->target.at->key_loc,
-		      "the request does not use the target; write $TARGET or $TARGET_IP in it, or remove the "
-		      "key \"target\"");
+	gn_key_error(d->p, d->raw->target.at,
+		     "the request does not use the target; write $TARGET or $TARGET_IP in it, or remove the "
+		     "key \"target\"");
 }
 
 /* Return whether any reply over a socket would count as a success, even an error message. */
@@ -301,7 +298,7 @@ static void check_verify(struct draft *d, const struct gn_raw_verify *raw)
 	else if (raw->found.at && !v->per_value)
 		error = "\"found\" applies only if each value is read separately; put $VALUE into the request of verify";
 	if (error)
-		gn_diag_error(d->p->diag, d->raw->verify.at->key_loc, "%s", error);
+		gn_key_error(d->p, d->raw->verify.at, "%s", error);
 }
 
 static void plan_requests(struct draft *d)
@@ -333,7 +330,7 @@ static void refuse_keys(struct draft *d, const char *names, const char *why)
 		const struct gn_yaml *y = gn_field_of(d->raw, k)->at;
 
 		if (y && gn_has_word(names, k->name))
-			gn_diag_error(d->p->diag, y->key_loc, "the key \"%s\" %s", k->name, why);
+			gn_key_error(d->p, y, "the key \"%s\" %s", k->name, why);
 	}
 }
 
@@ -348,9 +345,9 @@ static void refuse_other_models(struct draft *d, const struct gn_consistency_mod
 		while (m < GN_N_MODELS && !gn_has_word(gn_models[m].keys, k->name))
 			m++;
 		if (y && m < GN_N_MODELS && !gn_has_word(own->keys, k->name))
-			gn_diag_error(d->p->diag, y->key_loc,
-				      "the key \"%s\" needs \"model: %s\"; a %s has the operations %s",
-				      k->name, gn_models[m].name, own->name, own->operations);
+			gn_key_error(d->p, y,
+				     "the key \"%s\" needs \"model: %s\"; a %s has the operations %s",
+				     k->name, gn_models[m].name, own->name, own->operations);
 	}
 }
 
@@ -382,7 +379,7 @@ static void plan_value(struct draft *d, const struct gn_raw_value *raw, struct g
 	else if (op->pointer && is_set && !strstr(op->pointer, "/*"))
 		error = "a set has many values; write * for the elements, as in /kvs/*/value";
 	if (error)
-		gn_diag_error(d->p->diag, raw->json.at->loc, "%s", error);
+		gn_value_error(d->p, raw->json.at, "%s", error);
 }
 
 static bool is_given(struct gn_reply_test test)
@@ -456,7 +453,7 @@ static void plan_operation(struct draft *d, enum gn_op_function f)
 	const char *error = variables_error(&d->c->workload, f);
 
 	if (error || (error = replies_error(op, f)))
-		gn_diag_error(d->p->diag, written->at->key_loc, "%s %s", gn_op_function_name(f), error);
+		gn_key_error(d->p, written->at, "%s %s", gn_op_function_name(f), error);
 }
 
 /* Each read of a set returns all values, so frequent reads would make the traffic grow quadratically. */
@@ -498,13 +495,13 @@ static void plan_workload(struct draft *d)
 	if (gn_diag_count(d->p->diag) > before)
 		return;
 	if (raw->operation[GN_OP_CAS].at && !raw->operation[GN_OP_READ].at && !raw->operation[GN_OP_WRITE].at)
-		gn_diag_error(
-			d->p->diag, raw->operation[GN_OP_CAS].at->key_loc,
+		gn_key_error(
+			d->p, raw->operation[GN_OP_CAS].at,
 			"cas compares with a value that the client has read or written; add the key \"read\" or \"write\"");
 	else if (!d->c->exchange.kind)
-		gn_diag_error(d->p->diag, raw->model.at->key_loc,
-			      "the client has no operation; add the keys \"read\" and \"%s\"",
-			      gn_op_function_name(w->model->change));
+		gn_key_error(d->p, raw->model.at,
+			     "the client has no operation; add the keys \"read\" and \"%s\"",
+			     gn_op_function_name(w->model->change));
 	else
 		check_target(d);
 }
@@ -536,9 +533,8 @@ static void plan_final_reads(const struct clients *all, uint32_t reader)
 	w->final_timeout = raw->timeout.number;
 	if (!gn_exchange_uses_target(read)) {
 		if (raw->replicas.at)
-			gn_diag_error(
-				all->p->diag, raw->replicas.at->key_loc,
-				"read cannot address these replicas; write $TARGET or $TARGET_IP in it");
+			gn_key_error(all->p, raw->replicas.at,
+				     "read cannot address these replicas; write $TARGET or $TARGET_IP in it");
 		w->replicas = read->server == GN_NONE && all->of[reader].n_targets ? all->of[reader].targets
 										   : &read->server;
 		w->n_replicas = 1;
@@ -594,8 +590,8 @@ static void plan_history(const struct clients *all, uint32_t first)
 		}
 		if (raw->final.at &&
 		    (!raw->operation[GN_OP_READ].at || (reader != i && all->raw[reader].final.at)))
-			gn_diag_error(
-				all->p->diag, raw->final.at->key_loc,
+			gn_key_error(
+				all->p, raw->final.at,
 				"only one client of a history has \"final\", and it needs \"read\"; remove or move the key");
 		changes |= other->operations[change].weight > 0;
 		if (rank_as_reader(all, i) > rank_as_reader(all, reader))
@@ -604,8 +600,8 @@ static void plan_history(const struct clients *all, uint32_t first)
 	if (changes && rank_as_reader(all, reader))
 		plan_final_reads(all, reader);
 	else
-		gn_diag_error(
-			all->p->diag, all->raw[first].model.at->key_loc,
+		gn_key_error(
+			all->p, all->raw[first].model.at,
 			"no client of the history \"%s\" has the operation \"%s\", so nothing can be checked; add it",
 			w->history, gn_op_function_name(changes ? GN_OP_READ : change));
 }
@@ -623,8 +619,8 @@ static void plan_reported(struct draft *d)
 		const struct gn_yaml *y = gn_field_of(d->raw, k)->at;
 
 		if (y && !gn_has_word("name node api rate every stall", k->name))
-			gn_diag_error(
-				d->p->diag, y->key_loc,
+			gn_key_error(
+				d->p, y,
 				"with \"api: true\", the program sends the requests; remove the key \"%s\"%s",
 				k->name,
 				gn_has_word("verify model", k->name)
@@ -634,8 +630,8 @@ static void plan_reported(struct draft *d)
 	for (uint32_t i = 0; i < c->n_nodes; i++) {
 		if (d->p->nodes[c->nodes[i]].program)
 			continue;
-		gn_diag_error(
-			d->p->diag, d->raw->api.at->key_loc,
+		gn_key_error(
+			d->p, d->raw->api.at,
 			"%s has no program that could report requests; give the node the key \"command\"",
 			d->p->nodes[c->nodes[i]].name);
 		break;
@@ -663,8 +659,8 @@ static void plan_client(struct gn_planning *p, const struct gn_raw_client *raw, 
 	c->first = gn_client_instances(&p->t);
 	for (const struct gn_client_plan *other = p->t.clients; other < c; other++)
 		if (!strcmp(other->name, c->name))
-			gn_diag_error(p->diag, raw->name.at->loc,
-				      "there is already a client \"%s\"; choose another name", c->name);
+			gn_value_error(p, raw->name.at,
+				       "there is already a client \"%s\"; choose another name", c->name);
 	plan_nodes(&d);
 	plan_times(&d);
 	p->t.n_clients++;
@@ -719,9 +715,9 @@ int gn_planning_clients(struct gn_planning *p)
 	if (!list->n || list->bad || p->nodes_missing)
 		return 0;
 	if (p->t.ideal || list->n > GN_CLIENT_INSTANCES_MAX) {
-		gn_diag_error(p->diag, list->at->key_loc,
-			      p->t.ideal ? "clients require a topology with links or a \"network\" section"
-					 : "too many clients; the limit is 4096");
+		gn_key_error(p, list->at,
+			     p->t.ideal ? "clients require a topology with links or a \"network\" section"
+					: "too many clients; the limit is 4096");
 		return 0;
 	}
 	struct gn_client_plan *all = gn_arena_alloc(&p->arena, list->n * sizeof(*all));
@@ -790,9 +786,9 @@ int gn_planning_client_addresses(struct gn_planning *p)
 			gn_node_variables(&p->t, node, &v);
 			if (strcmp(v.ip, "0.0.0.0"))
 				continue;
-			gn_diag_error(p->diag, entries[i].target.at->loc,
-				      "%s has no static address for $TARGET_IP; give it one, or use $TARGET",
-				      p->nodes[node].name);
+			gn_value_error(p, entries[i].target.at,
+				       "%s has no static address for $TARGET_IP; give it one, or use $TARGET",
+				       p->nodes[node].name);
 			break;
 		}
 	}

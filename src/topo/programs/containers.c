@@ -6,14 +6,13 @@
 #include <stdarg.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "config/scalar.h"
 #include "topo/programs/programs.h"
 #include "util/privileges.h"
 #include "util/text.h"
 
-/* Resolves the paths of this machine that the keys of a container name. */
+/* ---- paths of this machine ---- */
 
 /* Append the components of @rest to the absolute path @path, which has room for them. */
 static void append_components(char *path, const char *rest)
@@ -55,7 +54,7 @@ static char *resolve_prefix(char *path)
 
 /* Return the absolute form of @path, which is relative to the file that contains @beside. Symbolic links are
  * resolved in the part of the path that exists. */
-static const char *planning_real_path(struct gn_planning *p, const struct gn_yaml *beside, const char *path)
+static const char *real_path(struct gn_planning *p, const struct gn_yaml *beside, const char *path)
 {
 	struct gn_yaml named = *beside;
 
@@ -72,7 +71,7 @@ static const char *planning_real_path(struct gn_planning *p, const struct gn_yam
  * named. An included file cannot extend the project.
  *
  * A file such as /dev/stdin has no project, and neither has a manual entry. */
-static bool planning_is_in_project(const struct gn_planning *p, const char *path)
+static bool is_in_project(const struct gn_planning *p, const char *path)
 {
 	GN_CLEANUP(gn_free_p) char *file = gn_strdup(p->options ? p->options->file : "/");
 	GN_CLEANUP(gn_free_p) char *project = realpath(dirname(file), NULL);
@@ -87,12 +86,12 @@ static void rewrite(const struct gn_yaml *y, const char *text)
 	((struct gn_yaml *)y)->text = text; /* the tree belongs to the planner */
 }
 
-/* Plans the capabilities, resource limits and devices of a container. */
+/* ---- privileges ---- */
 
 /* Record that the setting at @at requires --trust, unless an earlier one does. @fmt gives the reason. */
 GN_PRINTF(4, 5)
-static void planning_distrust(struct gn_planning *p, struct gn_location at, struct gn_container *c,
-			      const char *fmt, ...)
+static void distrust(struct gn_planning *p, struct gn_location at, struct gn_container *c, const char *fmt,
+		     ...)
 {
 	char place[GN_LOCATION_TEXT], reason[sizeof(struct gn_err)];
 	va_list ap;
@@ -143,8 +142,8 @@ static uint64_t capabilities_in(struct gn_planning *p, const struct gn_field *li
 
 	for (uint32_t i = 0; i < list->n; i++) {
 		if (!capability_named(items[i].text))
-			gn_diag_error(p->diag, items[i].at->loc,
-				      "unknown capability \"%s\"; see capabilities(7)", items[i].text);
+			gn_value_error(p, items[i].at, "unknown capability \"%s\"; see capabilities(7)",
+				       items[i].text);
 		mask |= capability_named(items[i].text);
 	}
 	return mask;
@@ -241,8 +240,8 @@ static void plan_ulimit(struct gn_planning *p, const struct gn_named_text *writt
 			p->diag, at->key ? at->key_loc : at->loc,
 			"unknown resource limit; use a name of prlimit(1), such as nofile, nproc or memlock");
 	else if (!rest || *rest || ret->limit.rlim_cur > ret->limit.rlim_max)
-		gn_diag_error(
-			p->diag, at->loc,
+		gn_value_error(
+			p, at,
 			"the limit %s must be a number, -1 for none, or SOFT:HARD with SOFT at most HARD",
 			ret->name);
 }
@@ -273,17 +272,14 @@ static void plan_devices(struct gn_planning *p, const struct gn_field *list, str
 		d->text = gn_arena_copy(&p->arena, text, (size_t)(colon - text));
 		d->name = *colon ? colon + 1 : text;
 		if (*text != '/' || *d->name != '/' || strchr(d->name, ':'))
-			gn_diag_error(p->diag, items[i].at->loc,
-				      "a device must be PATH or PATH:TARGET, with absolute paths");
-		planning_distrust(p, items[i].at->loc, ret,
-				  "the container would use a device of this machine");
+			gn_value_error(p, items[i].at,
+				       "a device must be PATH or PATH:TARGET, with absolute paths");
+		distrust(p, items[i].at->loc, ret, "the container would use a device of this machine");
 	}
 	ret->devices = all;
 }
 
-/* Plan the keys of `container:` that concern limits and privileges. */
-static void planning_privileges(struct gn_planning *p, const struct gn_raw_container *c,
-				struct gn_container *ret)
+static void plan_privileges(struct gn_planning *p, const struct gn_raw_container *c, struct gn_container *ret)
 {
 	ret->privileged = c->privileged.number;
 	ret->seccomp = c->seccomp.number && !ret->privileged;
@@ -291,18 +287,17 @@ static void planning_privileges(struct gn_planning *p, const struct gn_raw_conta
 	warn_about_capabilities(p, &c->cap_add);
 	ret->capabilities = plan_capabilities(p, c);
 	if (ret->privileged)
-		planning_distrust(p, c->privileged.at->key_loc, ret, "the container would be privileged");
+		distrust(p, c->privileged.at->key_loc, ret, "the container would be privileged");
 	else if (!ret->seccomp)
-		planning_distrust(p, c->seccomp.at->key_loc, ret,
-				  "the container would have no system call filter");
+		distrust(p, c->seccomp.at->key_loc, ret, "the container would have no system call filter");
 	else if (ret->capabilities & capability_named("SYS_ADMIN"))
-		planning_distrust(p, c->cap_add.at->key_loc, ret,
-				  "with SYS_ADMIN, the container could make its read-only mounts writable");
+		distrust(p, c->cap_add.at->key_loc, ret,
+			 "with SYS_ADMIN, the container could make its read-only mounts writable");
 	plan_ulimits(p, &c->ulimits, ret);
 	plan_devices(p, &c->devices, ret);
 }
 
-/* Plans the volumes of a container, and decides which bind mounts require --trust. */
+/* ---- volumes, and the bind mounts that require --trust ---- */
 
 enum { VOLUMES_MAX = 256, VOLUME_NAME_MAX = 200 };
 
@@ -347,24 +342,22 @@ static void plan_bind(struct gn_planning *p, const struct gn_yaml *at, struct gn
 	const char *root = p->diag->root;
 
 	p->diag->root = is_unsent ? NULL : root;
-	v->source = planning_real_path(p, at, v->source);
+	v->source = real_path(p, at, v->source);
 	p->diag->root = root;
-	v->in_project = !is_unsent && planning_is_in_project(p, v->source);
+	v->in_project = !is_unsent && is_in_project(p, v->source);
 	const bool is_missing = access(v->source, F_OK), writes = !v->read_only || (v->create && is_missing);
 
 	/* Otherwise, all members of a group would share a new directory that is literally called $NAME. */
 	if (is_missing && (strstr(at->text, "$NAME") || strstr(at->text, "$INDEX") || strstr(at->text, "${")))
-		gn_diag_error(
-			p->diag, at->loc,
+		gn_value_error(
+			p, at,
 			"variables are not substituted in the path of a bind mount; for a directory per node, omit the source");
 	v->of_machine = exposes_machine(v) || (writes && !v->in_project);
 	if (exposes_machine(v))
-		planning_distrust(p, at->loc, c, "the bind mount of %s gives access to this machine",
-				  v->source);
+		distrust(p, at->loc, c, "the bind mount of %s gives access to this machine", v->source);
 	else if (v->of_machine)
-		planning_distrust(p, at->loc, c,
-				  "the container could write to %s, outside the project's directory",
-				  v->source);
+		distrust(p, at->loc, c, "the container could write to %s, outside the project's directory",
+			 v->source);
 }
 
 static bool is_volume_name(const char *name)
@@ -394,8 +387,7 @@ static bool expand_short_form(struct gn_planning *p, struct gn_yaml *y)
 	};
 
 	if (rest && !gn_has_word("ro rw", rest)) {
-		gn_diag_error(p->diag, y->loc,
-			      "a volume must be SOURCE:TARGET, optionally followed by :ro or :rw");
+		gn_value_error(p, y, "a volume must be SOURCE:TARGET, optionally followed by :ro or :rw");
 		return false;
 	}
 	*y = (struct gn_yaml){ .next = y->next, .kind = GN_YAML_MAP, .loc = y->loc, .key_loc = y->loc };
@@ -419,8 +411,8 @@ static void check_keys(struct gn_planning *p, const struct gn_yaml *map, const s
 	for (const struct gn_yaml *y = map->first; y; y = y->next)
 		if (!gn_has_word("type target read_only", y->key) &&
 		    !gn_has_word(keys_of[raw->type.number], y->key))
-			gn_diag_error(p->diag, y->key_loc, "the key \"%s\" does not apply to \"type: %s\"",
-				      y->key, raw->type.text);
+			gn_key_error(p, y, "the key \"%s\" does not apply to \"type: %s\"", y->key,
+				     raw->type.text);
 }
 
 static void plan_mode(struct gn_planning *p, const struct gn_field *written, struct gn_volume *v)
@@ -432,7 +424,7 @@ static void plan_mode(struct gn_planning *p, const struct gn_field *written, str
 		return;
 	v->mode = (mode_t)strtoul(written->text, &end, 8);
 	if (*end || !isdigit((unsigned char)*written->text) || v->mode > 01777)
-		gn_diag_error(p->diag, written->at->loc, "mode must be an octal number of at most 1777");
+		gn_value_error(p, written->at, "mode must be an octal number of at most 1777");
 }
 
 static void plan_source(struct gn_planning *p, const struct gn_raw_volume *raw, struct gn_volume *v,
@@ -446,8 +438,8 @@ static void plan_source(struct gn_planning *p, const struct gn_raw_volume *raw, 
 		plan_bind(p, raw->source.at, v, c);
 		rewrite(raw->source.at, v->source);
 	} else if (v->type == GN_VOLUME_MANAGED && v->source && !is_volume_name(v->source)) {
-		gn_diag_error(
-			p->diag, raw->source.at->loc,
+		gn_value_error(
+			p, raw->source.at,
 			"\"%s\" is not the name of a volume; the path of a bind mount starts with \".\" or \"/\"",
 			v->source);
 	}
@@ -455,8 +447,7 @@ static void plan_source(struct gn_planning *p, const struct gn_raw_volume *raw, 
 		return;
 	v->subpath = clean_path(p, raw->subpath.text);
 	if (!v->subpath || !*v->subpath++)
-		gn_diag_error(p->diag, raw->subpath.at->loc,
-			      "subpath must name a directory inside the volume");
+		gn_value_error(p, raw->subpath.at, "subpath must name a directory inside the volume");
 }
 
 static void add_volume(struct gn_planning *p, const struct gn_yaml *map, struct gn_volume *all,
@@ -479,15 +470,14 @@ static void add_volume(struct gn_planning *p, const struct gn_yaml *map, struct 
 	};
 
 	if (*raw.target.text != '/' || !v.target || !*v.target) {
-		gn_diag_error(p->diag, raw.target.at->loc,
-			      "the target \"%s\" must be an absolute path below the container's root",
-			      raw.target.text);
+		gn_value_error(p, raw.target.at,
+			       "the target \"%s\" must be an absolute path below the container's root",
+			       raw.target.text);
 		return;
 	}
 	for (uint32_t i = 0; i < c->n_volumes; i++)
 		if (!strcmp(all[i].target, v.target))
-			gn_diag_error(p->diag, raw.target.at->loc, "two volumes have the target %s",
-				      v.target);
+			gn_value_error(p, raw.target.at, "two volumes have the target %s", v.target);
 	check_keys(p, map, &raw);
 	plan_mode(p, &raw.mode, &v);
 	plan_source(p, &raw, &v, c);
@@ -495,12 +485,11 @@ static void add_volume(struct gn_planning *p, const struct gn_yaml *map, struct 
 }
 
 /* Plan `volumes:`, and make their paths absolute in the YAML tree. */
-static void planning_volumes(struct gn_planning *p, const struct gn_yaml *list, struct gn_container *ret)
+static void plan_volumes(struct gn_planning *p, const struct gn_yaml *list, struct gn_container *ret)
 {
 	if (list->kind != GN_YAML_LIST || list->n > VOLUMES_MAX) {
-		gn_diag_error(p->diag, list->loc,
-			      "volumes must be a list of at most %d entries, such as [data:/data]",
-			      VOLUMES_MAX);
+		gn_value_error(p, list, "volumes must be a list of at most %d entries, such as [data:/data]",
+			       VOLUMES_MAX);
 		return;
 	}
 	struct gn_volume *all = gn_arena_alloc(&p->arena, (list->n + 1) * sizeof(*all));
@@ -508,13 +497,13 @@ static void planning_volumes(struct gn_planning *p, const struct gn_yaml *list, 
 	ret->volumes = all;
 	for (struct gn_yaml *y = list->first; y; y = y->next) {
 		if (y->kind == GN_YAML_LIST)
-			gn_diag_error(p->diag, y->loc, "a volume must be SOURCE:TARGET or a map");
+			gn_value_error(p, y, "a volume must be SOURCE:TARGET or a map");
 		else if (y->kind == GN_YAML_MAP || (y->kind == GN_YAML_SCALAR && expand_short_form(p, y)))
 			add_volume(p, y, all, ret);
 	}
 }
 
-/* Plans where the image of a container comes from. The image itself is opened only by a live run. */
+/* ---- the image, which only a live run opens ---- */
 
 /* A name becomes an argument of docker and skopeo, so it must not look like an option. */
 static void check_name(struct gn_planning *p, const struct gn_yaml *at, const char *name)
@@ -524,8 +513,8 @@ static void check_name(struct gn_planning *p, const struct gn_yaml *at, const ch
 	while (isalnum((unsigned char)*c) || (*c && c != name && strchr("._-/:@[]", *c)))
 		c++;
 	if (*c || c == name)
-		gn_diag_error(
-			p->diag, at->loc,
+		gn_value_error(
+			p, at,
 			"\"%s\" is not the name of an image; write NAME[:TAG], or docker-archive:FILE for a file",
 			name);
 }
@@ -553,15 +542,14 @@ static void plan_file(struct gn_planning *p, const struct gn_yaml *written, stru
 	const char *path = gn_arena_copy(&p->arena, rest, (size_t)(colon - rest));
 
 	ret->name = *colon ? colon + 1 : NULL;
-	ret->path = planning_real_path(p, written, path);
+	ret->path = real_path(p, written, path);
 	if (!*path)
-		gn_diag_error(p->diag, written->loc, "a path must follow \"%.*s\"", prefix, written->text);
+		gn_value_error(p, written, "a path must follow \"%.*s\"", prefix, written->text);
 	else if (strchr(ret->path, ':'))
-		gn_diag_error(p->diag, written->loc, "the path %s contains a colon; move the image",
-			      ret->path);
-	else if (!planning_is_in_project(p, ret->path) && only_root_can_read(ret->path))
-		planning_distrust(p, written->loc, c, "the user who invoked sudo may not read the image %s",
-				  ret->path);
+		gn_value_error(p, written, "the path %s contains a colon; move the image", ret->path);
+	else if (!is_in_project(p, ret->path) && only_root_can_read(ret->path))
+		distrust(p, written->loc, c, "the user who invoked sudo may not read the image %s",
+			 ret->path);
 	if (!p->diag->root) /* the path in a job is absolute already, and a hunt loads it again */
 		rewrite(written,
 			gn_arena_format(&p->arena, "%.*s%s%s", prefix, written->text, ret->path, colon));
@@ -571,11 +559,10 @@ static void plan_file(struct gn_planning *p, const struct gn_yaml *written, stru
 static void check_build_input(struct gn_planning *p, const struct gn_yaml *at, const char *path,
 			      struct gn_container *c)
 {
-	const char *real = planning_real_path(p, at, path);
+	const char *real = real_path(p, at, path);
 
-	if (!planning_is_in_project(p, real))
-		planning_distrust(p, at->loc, c, "the build would read %s, outside the project's directory",
-				  real);
+	if (!is_in_project(p, real))
+		distrust(p, at->loc, c, "the build would read %s, outside the project's directory", real);
 }
 
 static void plan_build(struct gn_planning *p, const struct gn_field *written, struct gn_container *c)
@@ -586,7 +573,7 @@ static void plan_build(struct gn_planning *p, const struct gn_field *written, st
 	const char *file = map && map->dockerfile.at ? map->dockerfile.text : "Dockerfile";
 
 	ret->transport = GN_IMAGE_BUILD;
-	ret->path = planning_real_path(p, context, context->text);
+	ret->path = real_path(p, context, context->text);
 	check_build_input(p, context, ret->path, c);
 	if (!ret->text)
 		ret->text = gn_arena_format(&p->arena, "build:%s", context->text);
@@ -600,15 +587,15 @@ static void plan_build(struct gn_planning *p, const struct gn_field *written, st
 }
 
 /* Plan `image:` and `build:`, and make their paths absolute in the YAML tree. */
-static void planning_image(struct gn_planning *p, const struct gn_raw_node *n, struct gn_container *c)
+static void plan_image(struct gn_planning *p, const struct gn_raw_node *n, struct gn_container *c)
 {
 	struct gn_image_source *image = &c->image;
 
 	image->text = image->name = n->image.text;
 	image->transport = image->text ? gn_image_transport_of(image->text) : GN_IMAGE_NAME;
 	if (n->build.at && image->transport != GN_IMAGE_NAME)
-		gn_diag_error(
-			p->diag, n->image.at->loc,
+		gn_value_error(
+			p, n->image.at,
 			"with \"build\", the key \"image\" names the new image, so it cannot be a file");
 	else if (n->build.at)
 		plan_build(p, &n->build, c);
@@ -618,6 +605,8 @@ static void planning_image(struct gn_planning *p, const struct gn_raw_node *n, s
 		check_name(p, n->image.at, image->name);
 }
 
+/* ---- the whole container ---- */
+
 void gn_planning_no_container(struct gn_planning *p, const struct gn_raw_node *n)
 {
 	const struct gn_yaml *keys[] = { n->entrypoint.at, n->working_dir.at, n->volumes.at,
@@ -626,8 +615,8 @@ void gn_planning_no_container(struct gn_planning *p, const struct gn_raw_node *n
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
 		if (keys[i])
-			gn_diag_error(
-				p->diag, keys[i]->key_loc,
+			gn_key_error(
+				p, keys[i],
 				"the key \"%s\" applies only to a container; add the key \"image\"%s%s%s",
 				keys[i]->key, instead[i] ? ", or use \"" : "", instead[i] ? instead[i] : "",
 				instead[i] ? "\"" : "");
@@ -636,12 +625,10 @@ void gn_planning_no_container(struct gn_planning *p, const struct gn_raw_node *n
 static void reject_host_key(struct gn_planning *p, const struct gn_field *f, const char *instead)
 {
 	if (f->at)
-		gn_diag_error(p->diag, f->at->key_loc,
-			      "the key \"%s\" does not apply to a container; use \"%s\"", f->at->key,
-			      instead);
+		gn_key_error(p, f->at, "the key \"%s\" does not apply to a container; use \"%s\"", f->at->key,
+			     instead);
 }
 
-/* Return the items of a list as a string vector. */
 static gn_strv vector_of(struct gn_planning *p, const struct gn_field *list)
 {
 	const struct gn_field *items = list->items;
@@ -665,11 +652,11 @@ static gn_strv plan_words(struct gn_planning *p, const struct gn_field *written,
 	const int r = gn_split_words(&p->arena, written->at->text, &words, &rest);
 
 	if (r == -EINVAL)
-		gn_diag_error(p->diag, written->at->loc, "%s has an unclosed quote or ends with a backslash",
-			      written->at->key);
+		gn_value_error(p, written->at, "%s has an unclosed quote or ends with a backslash",
+			       written->at->key);
 	else if (*rest)
-		gn_diag_error(
-			p->diag, written->at->loc,
+		gn_value_error(
+			p, written->at,
 			"no shell interprets the \"%c\" in the %s of a container; write [sh, -c, \"...\"]",
 			*rest, written->at->key);
 	return r ? NULL : words;
@@ -699,7 +686,7 @@ static void plan_options(struct gn_planning *p, const struct gn_raw_container *c
 	ret->stdin_open = c->stdin_open.number;
 	ret->shm_size = c->shm_size.number;
 	ret->groups = vector_of(p, &c->group_add);
-	planning_privileges(p, c, ret);
+	plan_privileges(p, c, ret);
 }
 
 void gn_planning_container(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *program)
@@ -709,16 +696,15 @@ void gn_planning_container(struct gn_planning *p, const struct gn_raw_node *n, s
 
 	reject_host_key(p, &n->folder, "working_dir");
 	reject_host_key(p, &n->writable, "volumes");
-	planning_image(p, n, c);
+	plan_image(p, n, c);
 	c->entrypoint = plan_words(p, &n->entrypoint, &c->expands_entrypoint);
 	c->arguments = plan_words(p, &n->command, &c->expands_arguments);
 	c->user = n->user.text;
 	c->working_dir = n->working_dir.text;
 	if (c->working_dir && *c->working_dir != '/')
-		gn_diag_error(p->diag, n->working_dir.at->loc,
-			      "working_dir must be an absolute path in the container");
+		gn_value_error(p, n->working_dir.at, "working_dir must be an absolute path in the container");
 	if (n->volumes.at)
-		planning_volumes(p, n->volumes.at, c);
+		plan_volumes(p, n->volumes.at, c);
 	if (!n->container.at)
 		gn_schema_walk_as(&gn_container_schema, NULL, &defaults, &p->arena, p->diag);
 	plan_options(p, n->container.at ? n->container.items : &defaults, c);
@@ -739,7 +725,7 @@ const struct gn_program *gn_planning_upgrade(struct gn_planning *p, const struct
 	}
 	struct gn_container *c = gn_arena_alloc(&p->arena, sizeof(*c));
 
-	planning_image(p, &(struct gn_raw_node){ .image = roll->image }, c);
+	plan_image(p, &(struct gn_raw_node){ .image = roll->image }, c);
 	c->arguments = plan_words(p, &roll->command, &c->expands_arguments);
 	u->container = c;
 	return u;

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans an exchange of a client or a state: the key that selects its kind, such as `http`, and `expect`. */
-
 #include <ctype.h>
 #include <string.h>
 
-#include "config/program_keys.h"
 #include "topo/programs/programs.h"
 #include "util/ip.h"
 #include "util/printable.h"
@@ -27,10 +25,10 @@ static bool check_variables(struct gn_planning *p, const struct gn_field *f, con
 		if (at[1] != '{' && (!isupper((unsigned char)*name) || gn_has_word(variables, name) ||
 				     gn_has_word(NODE_VARIABLES, name)))
 			continue;
-		gn_diag_error(p->diag, f->at->loc,
-			      "unknown variable \"$%s\" in %s; write $ and, without braces, one of: %s%s%s",
-			      *name ? name : "{", f->at->key, variables, *variables ? " " : "",
-			      NODE_VARIABLES);
+		gn_value_error(p, f->at,
+			       "unknown variable \"$%s\" in %s; write $ and, without braces, one of: %s%s%s",
+			       *name ? name : "{", f->at->key, variables, *variables ? " " : "",
+			       NODE_VARIABLES);
 		return false;
 	}
 	return true;
@@ -72,7 +70,7 @@ static void check_host(struct gn_planning *p, const struct gn_field *f, const ch
 	struct gn_ip ip;
 
 	if (node != GN_NONE && gn_bridges(p->nodes[node].kind))
-		gn_diag_error(p->diag, f->at->loc, "%s has no address; name a host or router", host);
+		gn_value_error(p, f->at, "%s has no address; name a host or router", host);
 	if (node != GN_NONE || strchr(host, '$') || !strcmp(host, "localhost") || p->nodes_missing ||
 	    (!strchr(host, '/') && gn_ip_parse(host, &ip)))
 		return;
@@ -82,10 +80,10 @@ static void check_host(struct gn_planning *p, const struct gn_field *f, const ch
 	    !gn_bridges(p->nodes[group->first].kind))
 		return;
 	if (group)
-		gn_diag_error(p->diag, f->at->loc, "%s is a group; name one of its members", host);
+		gn_value_error(p, f->at, "%s is a group; name one of its members", host);
 	else if ((!p->ethernet && !is_further_name(p, host)) || host[strspn(host, WORD "-.")])
-		gn_diag_error(
-			p->diag, f->at->loc,
+		gn_value_error(
+			p, f->at,
 			"unknown host \"%s\" in %s; use the name or an alias of a node, an IP address or localhost",
 			host, f->at->key);
 }
@@ -97,7 +95,7 @@ const char *gn_planning_host(struct gn_planning *p, const struct gn_field *writt
 	if (!written->at || written->bad)
 		return gn_has_word(variables, "TARGET") ? "$TARGET" : "localhost";
 	if (!*written->text)
-		gn_diag_error(p->diag, written->at->loc, "host is empty; name a node");
+		gn_value_error(p, written->at, "host is empty; name a node");
 	else if (check_variables(p, written, variables))
 		check_host(p, written, written->text, variables, ret_node);
 	return written->text;
@@ -136,7 +134,7 @@ static void plan_url(struct gn_planning *p, const struct gn_field *url, const ch
 
 	ret->text = ret->url = url->text;
 	if (why)
-		gn_diag_error(p->diag, url->at->loc, "invalid URL \"%.200s\": %s", url->text, why);
+		gn_value_error(p, url->at, "invalid URL \"%.200s\": %s", url->text, why);
 	else if (check_variables(p, url, variables))
 		check_host(p, url, host, variables, &ret->server);
 }
@@ -156,8 +154,8 @@ static void plan_headers(struct gn_planning *p, const struct gn_field *written, 
 	gn_planning_texts(p, written, &fields, &n);
 	for (uint32_t i = 0; i < n; i++) {
 		if (!is_token(fields[i].name) || gn_has_control(fields[i].text))
-			gn_diag_error(
-				p->diag, items[i].at->loc,
+			gn_value_error(
+				p, items[i].at,
 				"invalid header field; write a name without spaces and a value of one line");
 		lines[i] = gn_arena_format(&p->arena, "%s: %s", fields[i].name, fields[i].text);
 	}
@@ -171,12 +169,12 @@ static void plan_statuses(struct gn_planning *p, const struct gn_field *written,
 	uint64_t code = 0;
 
 	if (!written->n)
-		gn_diag_error(p->diag, written->at->loc, "status is empty; write a code such as 200");
+		gn_value_error(p, written->at, "status is empty; write a code such as 200");
 	for (uint32_t i = 0; i < written->n; i++) {
 		if (!gn_parse_u64(items[i].text, &code) || code < 200 || code > 599)
-			gn_diag_error(p->diag, items[i].at->loc,
-				      "status must be a code from 200 to 599 or a list of codes, not \"%s\"",
-				      items[i].text);
+			gn_value_error(p, items[i].at,
+				       "status must be a code from 200 to 599 or a list of codes, not \"%s\"",
+				       items[i].text);
 		codes[i] = (uint16_t)code;
 	}
 	ret->statuses = codes;
@@ -195,10 +193,9 @@ static void plan_http(struct gn_planning *p, const struct gn_field *written, con
 	plan_payload(p, &h->body, variables, ret);
 	ret->method = h->method.text;
 	if (ret->method && (!*ret->method || ret->method[strspn(ret->method, UPPER_CASE "-")]))
-		gn_diag_error(p->diag, h->method.at->loc, "method must be a word in capitals, such as PUT");
+		gn_value_error(p, h->method.at, "method must be a word in capitals, such as PUT");
 	else if (ret->method && ret->send && !strcmp(ret->method, "HEAD"))
-		gn_diag_error(p->diag, h->body.at->key_loc,
-			      "a HEAD request has no body; remove the key \"body\"");
+		gn_key_error(p, h->body.at, "a HEAD request has no body; remove the key \"body\"");
 	if (h->status.at)
 		plan_statuses(p, &h->status, ret);
 
@@ -211,13 +208,13 @@ static void check_resp_request(struct gn_planning *p, const struct gn_field *sen
 	const char *rest = strchr(send->text, '\n');
 
 	if (!gn_ends_with(send->text, "\n"))
-		gn_diag_error(
-			p->diag, send->at->loc,
+		gn_value_error(
+			p, send->at,
 			"a Redis command ends with a line break; write \\r\\n at its end, within double quotes");
 	else if (*send->text != '*' && rest[strspn(rest, "\r\n")])
-		gn_diag_error(p->diag, send->at->loc,
-			      "\"end: " GN_END_RESP "\" reads one reply, but send has several commands; "
-			      "set \"end\" to a regular expression that covers all replies");
+		gn_value_error(p, send->at,
+			       "\"end: " GN_END_RESP "\" reads one reply, but send has several commands; "
+			       "set \"end\" to a regular expression that covers all replies");
 }
 
 static void plan_socket(struct gn_planning *p, const struct gn_field *written, const char *variables,
@@ -268,9 +265,9 @@ void gn_planning_exchange(struct gn_planning *p, const struct gn_raw_exchange *r
 		const struct gn_yaml *at = raw->of[kind].at;
 
 		if (at && ret->kind)
-			gn_diag_error(p->diag, at->key_loc,
-				      "the keys \"%s\" and \"%s\" exclude each other; remove one of them",
-				      gn_client_kinds[ret->kind].name, gn_client_kinds[kind].name);
+			gn_key_error(p, at,
+				     "the keys \"%s\" and \"%s\" exclude each other; remove one of them",
+				     gn_client_kinds[ret->kind].name, gn_client_kinds[kind].name);
 		else if (at)
 			ret->kind = kind;
 	}

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the keys `depends_on`, `healthcheck` and `max_restarts`. */
-
 #include <string.h>
 
-#include "config/program_keys.h"
 #include "topo/programs/programs.h"
 #include "topo/states.h"
 
@@ -43,14 +41,14 @@ static void plan_healthcheck(struct gn_planning *p, const struct gn_raw_node *n,
 				      .retries = (uint32_t)raw->retries.number };
 	ret->healthcheck = h;
 	if (!ret->container && !raw->command.at)
-		gn_diag_error(p->diag, f->at->loc,
-			      "\"healthcheck\" needs the key \"command\", because the node has no image");
+		gn_value_error(p, f->at,
+			       "\"healthcheck\" needs the key \"command\", because the node has no image");
 	for (uint32_t i = 0; i < ret->n_states; i++)
 		if (!strcmp(ret->states[i].name, GN_HEALTH_STATE))
-			gn_diag_error(p->diag, n->state.at->loc,
-				      "the state \"" GN_HEALTH_STATE
-				      "\" records the node's health check; choose "
-				      "another name, or write \"healthcheck: false\"");
+			gn_value_error(p, n->state.at,
+				       "the state \"" GN_HEALTH_STATE
+				       "\" records the node's health check; choose "
+				       "another name, or write \"healthcheck: false\"");
 	gn_planning_command(p, &raw->command, &h->command);
 }
 
@@ -58,8 +56,8 @@ static void plan_restarts(struct gn_planning *p, const struct gn_raw_node *n, st
 {
 	ret->max_restarts = (uint32_t)n->max_restarts.number;
 	if (n->max_restarts.at && ret->restart == GN_RESTART_NEVER)
-		gn_diag_error(p->diag, n->max_restarts.at->key_loc,
-			      "\"max_restarts\" needs a restart policy; add \"restart: on-failure\"");
+		gn_key_error(p, n->max_restarts.at,
+			     "\"max_restarts\" needs a restart policy; add \"restart: on-failure\"");
 }
 
 /* ---- dependencies ---- */
@@ -74,8 +72,7 @@ static bool decode_dependency(struct gn_planning *p, const struct gn_yaml *y, bo
 	struct gn_name nodes;
 
 	if (!has_key && y->kind != GN_YAML_SCALAR) {
-		gn_diag_error(p->diag, y->loc,
-			      "depends_on must be a list of names, or a map such as {db: healthy}");
+		gn_value_error(p, y, "depends_on must be a list of names, or a map such as {db: healthy}");
 		return false;
 	}
 	if (has_key && y->kind == GN_YAML_MAP)

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the key `postgres` of a client, and turns the variables of SQL statements into parameters. */
-
 #include <ctype.h>
 #include <string.h>
 
-#include "config/program_keys.h"
 #include "topo/programs/programs.h"
 
 #define WORD "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
@@ -145,13 +143,13 @@ static void plan_options(struct gn_planning *p, const struct gn_raw_database *ra
 		const char *name = ret->options[i].name;
 
 		if (gn_has_word("host hostaddr port user dbname password service", name))
-			gn_diag_error(p->diag, items[i].at->loc,
-				      "connect cannot set %s; use the keys host, port, user, database and "
-				      "password of postgres",
-				      name);
+			gn_value_error(p, items[i].at,
+				       "connect cannot set %s; use the keys host, port, user, database and "
+				       "password of postgres",
+				       name);
 		else if (!strcmp(name, "connect_timeout"))
-			gn_diag_error(
-				p->diag, items[i].at->loc,
+			gn_value_error(
+				p, items[i].at,
 				"connect_timeout would have no effect; use the client's key \"timeout\"");
 	}
 }

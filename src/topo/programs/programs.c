@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the user programs that the topology file runs in nodes. */
 #include <string.h>
-#include <unistd.h>
 
 #include "config/scalar.h"
 #include "topo/programs/programs.h"
@@ -65,11 +64,11 @@ static void plan_files(struct gn_planning *p, const struct gn_field *written, st
 
 		files[i] = (struct gn_named_text){ y->key, path };
 		if (!y->key || *y->key != '/' || has_dots(y->key))
-			gn_diag_error(p->diag, y->loc,
-				      "\"files\" must map absolute paths in the node "
-				      "to source files, such as /etc/my.conf: my.conf");
+			gn_value_error(p, y,
+				       "\"files\" must map absolute paths in the node "
+				       "to source files, such as /etc/my.conf: my.conf");
 		else if (path && access(path, R_OK) < 0)
-			gn_diag_error(p->diag, y->loc, "cannot read %s: %s", path, strerror(errno));
+			gn_value_error(p, y, "cannot read %s: %s", path, strerror(errno));
 	}
 	ret->files = files;
 	ret->n_files = files ? written->n : 0;
@@ -96,8 +95,8 @@ static void check_pattern(struct gn_planning *p, const struct gn_field *written,
 	    gn_planning_pattern(p, written->text, "output", written->at->loc) < 0)
 		return;
 	if (needs_event && !strstr(written->text, "$EVENT") && !strstr(written->text, "$NUMBER"))
-		gn_diag_error(
-			p->diag, written->at->loc,
+		gn_value_error(
+			p, written->at,
 			"output must contain $EVENT in place of the event's name, as in \"got $EVENT$\", "
 			"or $NUMBER in place of its number");
 }
@@ -109,17 +108,16 @@ static void plan_informed(struct gn_planning *p, const struct gn_raw_informed *i
 	check_pattern(p, &i->output, true);
 	ret->informed = i->output.at ? i->output.text : "";
 	if (!i->output.at && i->file.at)
-		gn_diag_error(p->diag, i->file.at->key_loc,
-			      "\"informed.file\" requires \"informed.output\", "
-			      "the pattern of the line that reports an event");
+		gn_key_error(p, i->file.at,
+			     "\"informed.file\" requires \"informed.output\", "
+			     "the pattern of the line that reports an event");
 	else if (!i->output.at && !i->socket.number)
 		gn_diag_error(p->diag, i->raw.loc,
 			      "\"informed\" needs the key \"output\" (a pattern "
 			      "for lines that report an event) or \"socket: true\"");
 	ret->informed_file = i->file.text;
 	if (i->file.at && *i->file.text != '/')
-		gn_diag_error(p->diag, i->file.at->loc,
-			      "\"informed.file\" must be an absolute path inside the node");
+		gn_value_error(p, i->file.at, "\"informed.file\" must be an absolute path inside the node");
 }
 
 static void plan_ready(struct gn_planning *p, const struct gn_raw_ready *r, struct gn_program *ret)
@@ -159,19 +157,18 @@ static void plan_start(struct gn_planning *p, const struct gn_raw_node *n, struc
 	const uint64_t last = ret->start + (n->count.at ? n->count.number - 1 : 0) * ret->start_every;
 
 	if (f->at && !p->raw->duration.bad && last >= p->t.duration)
-		gn_diag_error(p->diag, f->at->loc,
-			      "the last program would start at %s, but the run ends after %s",
-			      gn_unit_format(GN_QUANTITY_DURATION, last, text[0]),
-			      gn_unit_format(GN_QUANTITY_DURATION, p->t.duration, text[1]));
+		gn_value_error(p, f->at, "the last program would start at %s, but the run ends after %s",
+			       gn_unit_format(GN_QUANTITY_DURATION, last, text[0]),
+			       gn_unit_format(GN_QUANTITY_DURATION, p->t.duration, text[1]));
 }
 
 static void plan_stop(struct gn_planning *p, const struct gn_raw_stop *s, struct gn_program *ret)
 {
 	ret->stop_signal = s->signal.at ? gn_signal_number(s->signal.text) : 0;
 	if (s->signal.at && !ret->stop_signal)
-		gn_diag_error(p->diag, s->signal.at->loc,
-			      "unknown signal \"%s\"; use a name such as TERM or SIGQUIT, or a number",
-			      s->signal.text);
+		gn_value_error(p, s->signal.at,
+			       "unknown signal \"%s\"; use a name such as TERM or SIGQUIT, or a number",
+			       s->signal.text);
 	ret->stop_timeout = s->patience.number;
 }
 
@@ -186,9 +183,9 @@ static void plan_writable(struct gn_planning *p, const struct gn_field *written,
 		if (!gn_scalar_line(items[i].at, "writable", p->diag))
 			continue;
 		if (*paths[i] != '/' || has_dots(paths[i]) || access(paths[i], F_OK) < 0)
-			gn_diag_error(p->diag, items[i].at->loc,
-				      "writable: %s is not an existing absolute path on this machine",
-				      paths[i]);
+			gn_value_error(p, items[i].at,
+				       "writable: %s is not an existing absolute path on this machine",
+				       paths[i]);
 	}
 	ret->writable = paths;
 }
@@ -206,13 +203,12 @@ static void check_no_program(struct gn_planning *p, const struct gn_raw_node *n)
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(keys); i++)
 		if (keys[i])
-			gn_diag_error(p->diag, keys[i]->key_loc,
-				      "the key \"%s\" applies only to a node that "
-				      "runs a program; add the key \"command\" or \"image\"",
-				      keys[i]->key);
+			gn_key_error(p, keys[i],
+				     "the key \"%s\" applies only to a node that "
+				     "runs a program; add the key \"command\" or \"image\"",
+				     keys[i]->key);
 }
 
-/* Return whether the entry has a valid program. */
 static bool has_program(struct gn_planning *p, const struct gn_raw_node *n)
 {
 	const struct gn_yaml *key = gn_container_key(n) ? gn_container_key(n) : n->command.at;
@@ -222,16 +218,15 @@ static bool has_program(struct gn_planning *p, const struct gn_raw_node *n)
 	if (!key)
 		check_no_program(p, n);
 	else if (p->t.ideal && !n->raw.bad)
-		gn_diag_error(p->diag, key->key_loc,
-			      "running a program requires a topology with links or a \"network\" section");
+		gn_key_error(p, key,
+			     "running a program requires a topology with links or a \"network\" section");
 	else if (gn_bridges(n->kind.number))
-		gn_diag_error(p->diag, key->key_loc, "a %s cannot run a program", n->kind.text);
+		gn_key_error(p, key, "a %s cannot run a program", n->kind.text);
 	else
 		return !n->raw.bad;
 	return false;
 }
 
-/* Plan the keys that describe a program of this machine. */
 static void plan_host_program(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret)
 {
 	ret->command_text = gn_planning_command_text(p, &n->command);
@@ -255,10 +250,10 @@ void gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, str
 	plan_stop(p, n->stop.items, program);
 	program->speaks = (enum gn_speaks)n->speaks.number;
 	if (program->speaks && n->informed.at)
-		gn_diag_error(p->diag, n->informed.at->key_loc,
-			      "a program with \"speaks: %s\" is polled for the "
-			      "events it has received; remove the key \"informed\"",
-			      n->speaks.text);
+		gn_key_error(p, n->informed.at,
+			     "a program with \"speaks: %s\" is polled for the "
+			     "events it has received; remove the key \"informed\"",
+			     n->speaks.text);
 	else if (program->speaks)
 		program->informed = "";
 	program->restart = (enum gn_restart)n->restart.number;

@@ -112,14 +112,14 @@ static bool add_port(struct gn_planning *p, const struct mapping *m, const struc
 			continue;
 		if (o->node == port->node && o->port == port->port && !o->address.family)
 			return true; /* such as one item for 0.0.0.0 and one for :: */
-		gn_diag_error(p->diag, m->at->loc,
-			      "the host port %u already leads to port %u of node %s; choose another one",
-			      o->host_port, o->port, gn_node_name(&p->t, o->node, name));
+		gn_value_error(p, m->at,
+			       "the host port %u already leads to port %u of node %s; choose another one",
+			       o->host_port, o->port, gn_node_name(&p->t, o->node, name));
 		return false;
 	}
 	if (ports->n == GN_PUBLISHED_PORTS_MAX) {
-		gn_diag_error(p->diag, m->at->loc, "a topology can publish at most %d ports; publish fewer",
-			      GN_PUBLISHED_PORTS_MAX);
+		gn_value_error(p, m->at, "a topology can publish at most %d ports; publish fewer",
+			       GN_PUBLISHED_PORTS_MAX);
 		return false;
 	}
 	ports->all[ports->n++] = *port;
@@ -133,8 +133,8 @@ static bool add_mapping(struct gn_planning *p, const struct mapping *m, uint32_t
 	const bool movable = m->node.count == 1 && m->host.count > needed;
 
 	if (m->host.first && m->host.count < needed) {
-		gn_diag_error(
-			p->diag, m->at->loc,
+		gn_value_error(
+			p, m->at,
 			"\"%s\" needs %llu host ports, one for each port of each node, but has %u; write a "
 			"range that large, or omit the host port to get free ones",
 			m->at->text, (unsigned long long)needed, m->host.count);
@@ -165,8 +165,8 @@ void gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node
 	if (!n->ports.n || n->ports.bad)
 		return;
 	if (gn_bridges(n->kind.number)) {
-		gn_diag_error(p->diag, n->ports.at->key_loc,
-			      "a %s has no address; publish the ports of hosts and routers", n->kind.text);
+		gn_key_error(p, n->ports.at, "a %s has no address; publish the ports of hosts and routers",
+			     n->kind.text);
 		return;
 	}
 	if (!p->t.published)
@@ -177,8 +177,8 @@ void gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node
 		if (!gn_scalar_line(m.at, "a published port", p->diag))
 			continue;
 		if (!parse_mapping(m.at->text, &m)) {
-			gn_diag_error(
-				p->diag, m.at->loc,
+			gn_value_error(
+				p, m.at,
 				"\"%.64s\" is not a TCP or UDP port to publish; write 80, 8080:80, 53/udp, "
 				"7000-7005:7000-7005 or 127.0.0.1:8080:80",
 				m.at->text);
@@ -200,9 +200,8 @@ static void plan_entry_node(struct gn_planning *p, const struct gn_field *writte
 	if (!written->at || !gn_planning_resolve(p, written, &from))
 		return;
 	if (from.count != 1 || gn_bridges(gn_group_of(&p->t, from.first)->kind)) {
-		gn_diag_error(p->diag, written->at->loc,
-			      "\"ports_from\" must name one host or router, and %s is %s", written->text,
-			      from.count != 1 ? "a group" : "neither");
+		gn_value_error(p, written->at, "\"ports_from\" must name one host or router, and %s is %s",
+			       written->text, from.count != 1 ? "a group" : "neither");
 		return;
 	}
 	uint32_t n = 0, apart = GN_NONE;

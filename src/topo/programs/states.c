@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the key `state` of nodes. */
-
 #include <string.h>
 
-#include "config/program_keys.h"
 #include "topo/programs/programs.h"
 #include "topo/states.h"
 
@@ -24,10 +22,10 @@ static bool check_keys(struct gn_planning *p, const struct gn_raw_node_state *s)
 	}
 	for (size_t i = 0; s->output.at && i < GN_ARRAY_LEN(polling); i++)
 		if (polling[i])
-			gn_diag_error(p->diag, polling[i]->key_loc,
-				      "the key \"%s\" applies only to a state that is polled with "
-				      "\"command\" or \"http\"; remove it",
-				      polling[i]->key);
+			gn_key_error(p, polling[i],
+				     "the key \"%s\" applies only to a state that is polled with "
+				     "\"command\" or \"http\"; remove it",
+				     polling[i]->key);
 	return true;
 }
 
@@ -36,10 +34,10 @@ static void check_template(struct gn_planning *p, const struct gn_field *as, uin
 	for (const char *s = as->at ? strchr(as->text, '$') : NULL; s; s = strchr(s + 1, '$')) {
 		if (s[1] < '0' || s[1] > '9' || (uint32_t)(s[1] - '0') <= groups)
 			continue;
-		gn_diag_error(p->diag, as->at->loc,
-			      "\"as\" uses $%c, but the regular expression has %u group%s; put the "
-			      "wanted part in parentheses",
-			      s[1], groups, groups == 1 ? "" : "s");
+		gn_value_error(p, as->at,
+			       "\"as\" uses $%c, but the regular expression has %u group%s; put the "
+			       "wanted part in parentheses",
+			       s[1], groups, groups == 1 ? "" : "s");
 		return;
 	}
 }
@@ -72,8 +70,8 @@ static void plan_values(struct gn_planning *p, const struct gn_raw_node_state *s
 
 		is_role |= !strcmp(ret->renames[i].text, ret->leader);
 		if (!n || n > GN_STATE_VALUE_MAX)
-			gn_diag_error(p->diag, s->rename.at->loc,
-				      "rename: each new value must have 1 to %d bytes", GN_STATE_VALUE_MAX);
+			gn_value_error(p, s->rename.at, "rename: each new value must have 1 to %d bytes",
+				       GN_STATE_VALUE_MAX);
 	}
 	ret->leaders = is_role ? (uint32_t)s->leaders.number : 0;
 }
@@ -139,7 +137,7 @@ static void plan_entry(struct gn_planning *p, const struct gn_raw_node *n, struc
 	const struct gn_raw_node_state *written = n->state.items;
 
 	if (n->state.n > GN_STATES_MAX) {
-		gn_diag_error(p->diag, n->state.at->loc, "a node can have at most %d states", GN_STATES_MAX);
+		gn_value_error(p, n->state.at, "a node can have at most %d states", GN_STATES_MAX);
 		return;
 	}
 	struct gn_state_plan *states = gn_arena_alloc(&p->arena, n->state.n * sizeof(*states));

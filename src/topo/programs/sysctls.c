@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the key `sysctl` of nodes. */
-
-#include <ctype.h>
 #include <fnmatch.h>
 #include <string.h>
 
@@ -88,9 +86,9 @@ void gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n, con
 	if (!n->sysctl.n || n->sysctl.bad)
 		return;
 	if (gn_bridges(n->kind.number)) {
-		gn_diag_error(p->diag, n->sysctl.at->key_loc,
-			      "a %s has no namespace of its own; set \"sysctl\" on hosts and routers",
-			      n->kind.text);
+		gn_key_error(p, n->sysctl.at,
+			     "a %s has no namespace of its own; set \"sysctl\" on hosts and routers",
+			     n->kind.text);
 		return;
 	}
 	for (uint32_t i = 0; i < n->sysctl.n; i++)

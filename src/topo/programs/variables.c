@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Computes the variables of groups, and warns of variables that stay as they are written. */
-
 #include <ctype.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config/program_keys.h"
 #include "topo/client.h"
-#include "topo/container.h"
 #include "topo/programs/programs.h"
 #include "topo/variables.h"
 
@@ -178,7 +175,7 @@ static void plan_joined(struct gn_planning *p, const struct gn_field *written, c
 
 	ranges[0] = *own;
 	if (!n)
-		gn_diag_error(p->diag, v->of.at->loc, "the list \"of\" is empty; name a group or a node");
+		gn_value_error(p, v->of.at, "the list \"of\" is empty; name a group or a node");
 	for (uint32_t i = 0; i < n; i++) {
 		if (v->of.at && !gn_planning_resolve(p, &of[i], &ranges[i]))
 			return;
@@ -186,10 +183,10 @@ static void plan_joined(struct gn_planning *p, const struct gn_field *written, c
 	}
 	ret->text = join(p, ranges, n, v->each.text, v->join.text);
 	if (strlen(ret->name) + strlen(ret->text) + 2 > VARIABLE_MAX)
-		gn_diag_error(p->diag, written->at->key_loc,
-			      "the variable %s would exceed the kernel's limit of 128 KiB; list fewer nodes "
-			      "with the key \"of\", or let the program read /etc/hosts",
-			      ret->name);
+		gn_key_error(p, written->at,
+			     "the variable %s would exceed the kernel's limit of 128 KiB; list fewer nodes "
+			     "with the key \"of\", or let the program read /etc/hosts",
+			     ret->name);
 	else if (!strstr(v->each.text, "$NAME") && !strstr(v->each.text, "$IP") &&
 		 !strstr(v->each.text, "$INDEX"))
 		gn_yaml_warn(p->reader, v->each.at->loc,
@@ -227,8 +224,8 @@ static void plan_entry(struct gn_planning *p, const struct gn_raw_node *n)
 	const struct gn_program *program = p->nodes[own->first].program ?: p->nodes[own->first].variables;
 
 	if (p->nodes[own->first].variables && !runs_commands(&p->t, own))
-		gn_diag_error(
-			p->diag, n->environment.at->key_loc,
+		gn_key_error(
+			p, n->environment.at,
 			"the key \"environment\" applies only to a node that runs a program, a driver or commands; "
 			"add the key \"command\" or \"image\"");
 	if (program)

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Computes the next hops of a node: splits the network into blocks, and searches these for shortest paths. */
+/*
+ * Computes the next hops of a node: splits the network into blocks, and searches these for shortest paths.
+ *
+ * A node searches only the blocks that it has links in. Every other destination lies behind a cut router of
+ * those blocks, and has the same next hop as that router. The destinations behind each cut router are stored
+ * as spans of ranks, and are never listed singly. In a tree, the work for a node is therefore proportional to
+ * the number of its routes.
+ */
 #include "topo/routing/next_hops.h"
 
 #include <string.h>
 
 #include "util/heap.h"
 
-/* Finds cut vertices with the low points of a depth-first search (J. Hopcroft and R. Tarjan, "Algorithm
- * 447", CACM 16(6), 1973). The search is iterative, because a line of routers is as deep as it is long. */
+/* ---- blocks ---- */
 
 struct visit {
 	uint32_t number; /* position in the preorder, from 1; 0: not visited */
@@ -16,7 +22,18 @@ struct visit {
 	uint32_t next_port;
 };
 
-/* Visit the connected component of @root, and append its nodes to the @n nodes in @order. */
+/* Return the block of a link between the nodes @u and @v. */
+static uint32_t block_of_link(const struct gn_blocks *b, uint32_t u, uint32_t v)
+{
+	return b->blocks[b->block_of[v]].gateway == u ? b->block_of[v] : b->block_of[u];
+}
+
+/*
+ * Finds cut vertices with the low points of a depth-first search (J. Hopcroft and R. Tarjan, "Algorithm 447",
+ * CACM 16(6), 1973). The search is iterative, because a line of routers is as deep as it is long.
+ *
+ * Visit the connected component of @root, and append its nodes to the @n nodes in @order.
+ */
 static void visit_component(const struct gn_topology *t, struct visit *visits, uint32_t root, uint32_t *order,
 			    uint32_t *n)
 {
@@ -89,14 +106,7 @@ static void blocks_done(struct gn_blocks *b)
 	free(b->order);
 }
 
-/*
- * The search by hops is breadth-first. Only the switches between two hops, which are free, are processed
- * in the order of Dijkstra's algorithm. The search by delay uses Dijkstra's algorithm for all nodes.
- *
- * In a mesh of routers, every search would examine every link. To avoid that, once all routers and
- * switches are reached, the search follows only edges to hosts and, by delay, edges that could still
- * shorten a path.
- */
+/* ---- the search within a block ---- */
 
 #define MIN_EDGES_TO_PRUNE 64u /* pruning does not pay off for a node with fewer edges */
 #define DETOURS		   32u /* neighbors that are tried as shortcuts when pruning edges */
@@ -251,6 +261,11 @@ static void expand_queued(struct gn_search *s)
 }
 
 /*
+ * The search by hops is breadth-first. Only the switches between two hops, which are free, are processed in
+ * the order of Dijkstra's algorithm. The search by delay uses Dijkstra's algorithm for all nodes. In a mesh
+ * of routers, every search would examine every link. To avoid that, once all routers and switches are
+ * reached, the search follows only edges to hosts and, by delay, edges that could still shorten a path.
+ *
  * Label every node of @block, including its gateway, that @source can reach. @source is a member or the
  * gateway of the block. A switch as the source represents all hosts whose only link goes to that switch,
  * because their paths differ only in that link.
@@ -299,7 +314,7 @@ static struct gn_search_edges *list_of_port(const struct gn_search *s, uint32_t 
 {
 	const uint32_t peer = gn_peer_of(s->t, &s->t->ports[s->t->nodes[v].first_port + k]);
 
-	return edges_in(s, v, gn_block_of_link(s->blocks, v, peer));
+	return edges_in(s, v, block_of_link(s->blocks, v, peer));
 }
 
 static void append_edges(struct gn_search *s, uint32_t v, bool to_hosts)
@@ -433,12 +448,7 @@ static void search_done(struct gn_search *s)
 	free(s->heap);
 }
 
-/*
- * A node searches only the blocks that it has links in. Every other destination lies behind a cut router
- * of those blocks, and has the same next hop as that router. The destinations behind each cut router are
- * stored as spans of ranks, and are never listed singly. In a tree, the work for a node is therefore
- * proportional to the number of its routes.
- */
+/* ---- next hops ---- */
 
 struct gn_rank_span {
 	uint32_t first, end;
@@ -503,13 +513,6 @@ static void find_up_to_gateway(struct gn_next_hops *h, uint32_t source)
 	find_in_block(h, source, h->blocks.block_of[source]);
 }
 
-static int compare_ranges(const void *pa, const void *pb)
-{
-	const struct gn_hop_range *a = pa, *b = pb;
-
-	return (a->first > b->first) - (a->first < b->first);
-}
-
 /* Sort the found ranges. If they are many, a bucket sort with .ranges as the buckets is faster. */
 static void sort_found(struct gn_next_hops *h)
 {
@@ -517,7 +520,7 @@ static void sort_found(struct gn_next_hops *h)
 	struct gn_hop_range *buckets = h->ranges;
 
 	if (h->n_found <= n / 16) {
-		qsort(h->found, h->n_found, sizeof(*h->found), compare_ranges);
+		qsort(h->found, h->n_found, sizeof(*h->found), gn_compare_ids); /* by .first */
 		return;
 	}
 	memset(buckets, 0, n * sizeof(*buckets));
@@ -529,7 +532,6 @@ static void sort_found(struct gn_next_hops *h)
 	}
 }
 
-/* Store the found destinations as the set @ret. */
 static int store_found(struct gn_next_hops *h, struct rank_set *ret)
 {
 	const struct gn_planning *p = h->p;

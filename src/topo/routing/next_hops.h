@@ -7,14 +7,13 @@
 #include "topo/topology.h"
 
 /*
- * Splits a network into blocks at its cut routers, the routers whose removal would disconnect it. A block
+ * A network splits into blocks at its cut routers, the routers whose removal would disconnect it. A block
  * is a biconnected component, or several of them that meet at hosts or switches. A shortest path between
  * two nodes of a block stays within the block.
  *
  * The blocks form a rooted forest. Each node is a member of exactly one block. A block is attached to a
  * router, its gateway, which is a member of the parent block. Each link belongs to one block.
  */
-
 struct gn_block {
 	uint32_t gateway; /* GN_NONE for a root block */
 	uint32_t sibling; /* the next block with the same gateway, or GN_NONE */
@@ -28,18 +27,6 @@ struct gn_blocks {
 	uint32_t *order;       /* all nodes, each after the gateway of its block */
 };
 
-/* Return the block of a link between the nodes @u and @v. */
-static inline uint32_t gn_block_of_link(const struct gn_blocks *b, uint32_t u, uint32_t v)
-{
-	return b->blocks[b->block_of[v]].gateway == u ? b->block_of[v] : b->block_of[u];
-}
-
-/*
- * Finds the shortest paths from one node within one block of the network. Paths are compared by hop count
- * (hosts and routers entered; switches are free), then by delay, then by the node ID of the first hop.
- * `routes: delay` swaps the first two criteria. Only routers forward.
- */
-
 /* The best path found so far from the source to a node. */
 struct gn_search_label {
 	gn_dur delay;
@@ -51,6 +38,11 @@ struct gn_search_label {
 	bool settled; /* the node has been popped from the heap and expanded */
 };
 
+/*
+ * The search for the shortest paths from one node within one block of the network. Paths are compared by hop
+ * count (hosts and routers entered; switches are free), then by delay, then by the node ID of the first hop.
+ * `routes: delay` swaps the first two criteria. Only routers forward.
+ */
 struct gn_search {
 	const struct gn_topology *t;	/* borrowed */
 	const struct gn_blocks *blocks; /* borrowed */

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/schedule/active_faults.h"
 
-#include <errno.h>
 #include <search.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "config/shape.h"
-#include "util/alloc.h"
 #include "util/util.h"
 
 bool gn_is_division(const struct gn_reachability *r)
@@ -247,7 +243,7 @@ struct gn_active_faults *gn_active_faults_free(struct gn_active_faults *f)
 static bool ends_all(const struct gn_action *a)
 {
 	if (a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK)
-		return !a->clock_disk;
+		return !a->clock && !a->disk;
 	return gn_verbs[a->what].clears;
 }
 

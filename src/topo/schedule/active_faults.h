@@ -17,21 +17,16 @@
 #ifndef GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
 #define GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "link/pair_rules.h"
 #include "topo/topology.h"
+
+enum { GN_REACH_CLASSES = UINT8_MAX + 1 };
 
 /*
  * Which nodes partitions and cuts allow to send to which. Nodes that these faults treat alike form a class,
  * and a directed matrix of classes says where packets are dropped. The shapers, the simulator and the ground
  * truth of membership protocols all consult this one structure.
  */
-
-enum { GN_REACH_CLASSES = UINT8_MAX + 1 };
-
 struct gn_reachability {
 	uint32_t n_classes;	 /* at most GN_REACH_CLASSES */
 	const uint8_t *class_of; /* by node; meaningless for switches and hubs */

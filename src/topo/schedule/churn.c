@@ -3,7 +3,6 @@
  * loaded, so every run with the same seed has the same churn. */
 #include "topo/schedule/active_faults.h"
 #include "topo/schedule/schedule.h"
-#include "util/alloc.h"
 
 struct churn {
 	struct gn_schedule *s;
@@ -75,7 +74,6 @@ static const struct gn_action *next_action(struct churn *c, bool *ret_own)
 	return *ret_own ? own : other;
 }
 
-/* Replay all actions up to time @t, in order. */
 static void replay_until(struct churn *c, gn_time t)
 {
 	const struct gn_action *next;
@@ -153,8 +151,8 @@ void gn_schedule_churn(struct gn_schedule *s)
 	if (!c.n)
 		return;
 	if (s->raw->until.at && s->raw->until.number <= s->raw->at.number) {
-		gn_diag_error(s->p->diag, s->raw->until.at->loc,
-			      "churn would end before it begins; \"until\" must be later than \"at\"");
+		gn_value_error(s->p, s->raw->until.at,
+			       "churn would end before it begins; \"until\" must be later than \"at\"");
 		return;
 	}
 	gn_schedule_sort(s);

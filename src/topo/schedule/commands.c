@@ -90,9 +90,9 @@ void gn_schedule_begin_commands(struct gn_schedule *s)
 static const char *output_of(struct gn_schedule *s, const struct gn_field *output)
 {
 	if (output->at && !*output->text)
-		gn_diag_error(s->p->diag, output->at->loc,
-			      "the key \"output\" is empty; give the text "
-			      "to search for in the command's output");
+		gn_value_error(s->p, output->at,
+			       "the key \"output\" is empty; give the text "
+			       "to search for in the command's output");
 	return output->at ? output->text : NULL;
 }
 
@@ -112,15 +112,15 @@ static void plan_background(struct gn_schedule *s, struct gn_command_plan *c)
 	const struct gn_raw_ready *ready = raw->ready.items;
 
 	if (c->background && c->within)
-		gn_diag_error(s->p->diag, raw->within.at->key_loc,
-			      "a background command cannot be retried; "
-			      "remove the key \"within\" or \"background\"");
+		gn_key_error(s->p, raw->within.at,
+			     "a background command cannot be retried; "
+			     "remove the key \"within\" or \"background\"");
 	if (!ready)
 		return;
 	if (!c->background)
-		gn_diag_error(s->p->diag, raw->ready.at->key_loc,
-			      "the key \"ready\" applies only to a "
-			      "background command; add \"background: true\"");
+		gn_key_error(s->p, raw->ready.at,
+			     "the key \"ready\" applies only to a "
+			     "background command; add \"background: true\"");
 	else if (!ready->output.at == !ready->port.at)
 		gn_diag_error(s->p->diag, ready->raw.loc,
 			      "\"ready\" needs one of the keys \"output\" and \"port\"%s",
@@ -150,7 +150,7 @@ static bool can_run(struct gn_schedule *s)
 	else if (s->n_targets > s->p->limits->events)
 		error = "too many commands (each counts once per node); run them in fewer nodes";
 	if (error)
-		gn_diag_error(s->p->diag, s->raw->verb[GN_ACTION_RUN].at->key_loc, "%s", error);
+		gn_key_error(s->p, s->raw->verb[GN_ACTION_RUN].at, "%s", error);
 	return !error;
 }
 

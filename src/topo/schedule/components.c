@@ -8,7 +8,6 @@
 #include "topo/hosts.h"
 #include "topo/networks.h"
 #include "topo/paths.h"
-#include "topo/schedule/active_faults.h"
 
 enum { ALL_PPM = 1000000 };
 

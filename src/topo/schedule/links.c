@@ -2,15 +2,10 @@
 /* Plans the schedule's actions on links: set, down, up and flap. */
 #include <string.h>
 
-#include "config/shape.h"
-#include "link/pair_rules.h"
-#include "topo/ethernet.h"
 #include "topo/schedule/active_faults.h"
 #include "topo/schedule/schedule.h"
-#include "util/alloc.h"
 
-/* Checks that a live run can recognize the packets of the hosts that a `set` without a link names. The shaper
- * follows a packet through NAT, but not into a tunnel. */
+/* ---- a `set` without a link ---- */
 
 static bool has_tunnel(const struct gn_ethernet *e)
 {
@@ -39,11 +34,16 @@ static const char *find_problem(const struct gn_ethernet *e, const struct gn_pai
 	return NULL;
 }
 
-/* Report an error at the verb of @entry, and return false, if the addresses of an Ethernet do not identify
+/*
+ * Checks that a live run can recognize the packets of the hosts that a `set` without a link names. The shaper
+ * follows a packet through NAT, but not into a tunnel.
+ *
+ * Report an error at the verb of @entry, and return false, if the addresses of an Ethernet do not identify
  * the hosts of @rule. A file's Ethernet is planned after its schedule, so gn_planning_pairs() repeats the
- * check. */
-static bool schedule_check_pair(struct gn_planning *p, const struct gn_pair_rule *rule,
-				const struct gn_raw_action *entry)
+ * check.
+ */
+static bool check_pair(struct gn_planning *p, const struct gn_pair_rule *rule,
+		       const struct gn_raw_action *entry)
 {
 	const struct gn_field *verb = entry->verb;
 	const char *problem = p->t.ethernet && !rule->on_links ? find_problem(p->t.ethernet, rule) : NULL;
@@ -51,7 +51,7 @@ static bool schedule_check_pair(struct gn_planning *p, const struct gn_pair_rule
 	while (!verb->at)
 		verb++;
 	if (problem)
-		gn_diag_error(p->diag, verb->at->loc, "these hosts have no link, and %s", problem);
+		gn_value_error(p, verb->at, "these hosts have no link, and %s", problem);
 	return !problem;
 }
 
@@ -60,7 +60,7 @@ int gn_planning_pairs(struct gn_planning *p)
 	const struct gn_raw_action *entries = p->raw->schedule.items;
 
 	for (const struct gn_action *a = p->t.actions; a < p->t.actions + p->t.n_actions; a++)
-		if (a->rule && !schedule_check_pair(p, a->rule, &entries[a->entry - 1]))
+		if (a->rule && !check_pair(p, a->rule, &entries[a->entry - 1]))
 			break;
 	return 0;
 }
@@ -107,15 +107,14 @@ static void report_no_link(struct gn_schedule *s, const struct gn_field *f)
 	const struct gn_field *ends = f->items;
 
 	if (gn_is_pairwise(&s->p->t))
-		gn_diag_error(s->p->diag, f->at->loc,
-			      "the topology has no links to act on; use \"partition\", "
-			      "or \"set\" with \"loss: 100%%\"");
+		gn_value_error(s->p, f->at,
+			       "the topology has no links to act on; use \"partition\", "
+			       "or \"set\" with \"loss: 100%%\"");
 	else if (s->raw->label.text)
-		gn_diag_error(s->p->diag, s->raw->label.at->loc, "no link between %s and %s has the label %s",
-			      ends[0].text, ends[1].text, s->raw->label.text);
+		gn_value_error(s->p, s->raw->label.at, "no link between %s and %s has the label %s",
+			       ends[0].text, ends[1].text, s->raw->label.text);
 	else
-		gn_diag_error(s->p->diag, f->at->loc, "there is no link between %s and %s", ends[0].text,
-			      ends[1].text);
+		gn_value_error(s->p, f->at, "there is no link between %s and %s", ends[0].text, ends[1].text);
 }
 
 /* What an entry selects: links, or else the paths between two sets of hosts. */
@@ -175,17 +174,16 @@ static bool find_hosts(struct gn_schedule *s, const struct gn_field *f, struct g
 	if (!found || !names)
 		return found;
 	if (s->raw->label.at)
-		gn_diag_error(s->p->diag, s->raw->label.at->key_loc,
-			      "the key \"label\" requires a topology with links");
+		gn_key_error(s->p, s->raw->label.at, "the key \"label\" requires a topology with links");
 	else if (!is_whole(t->matrix, &ends[0]) || !is_whole(t->matrix, &ends[1]))
-		gn_diag_error(
-			s->p->diag, f->at->loc,
+		gn_value_error(
+			s->p, f->at,
 			"in a network of this size, only hosts and groups that the topology's matrix or "
 			"schedule names can be changed; add %s and %s to \"network.matrix\"",
 			names[0].text, names[1].text);
 	else if (!gn_matrix_select(t->matrix, &ends[0], &ends[1], NULL))
-		gn_diag_error(s->p->diag, f->at->loc,
-			      "the path from %s to itself cannot be shaped; name two hosts", names[0].text);
+		gn_value_error(s->p, f->at, "the path from %s to itself cannot be shaped; name two hosts",
+			       names[0].text);
 	else
 		return true;
 	return false;
@@ -297,7 +295,7 @@ static void set_rule(struct gn_schedule *s, struct gn_action *a, const struct se
 				       .sets_loss = a->fields & GN_SHAPE_LOSS,
 				       .shape = gn_pair_shape_of(a->values) };
 	a->rule = rule;
-	schedule_check_pair(s->p, rule, s->raw);
+	check_pair(s->p, rule, s->raw);
 }
 
 static bool needs_rule(const struct gn_schedule *s, const struct selection *of)
@@ -312,7 +310,6 @@ static const char *with_port(struct gn_schedule *s, const char *detail)
 		       : detail;
 }
 
-/* Give each target the values for its direction. */
 static void set_values(struct gn_schedule *s, struct gn_action *a, const struct gn_shape shape[2], int d)
 {
 	struct gn_shape *values = gn_arena_alloc(&s->p->arena, (a->n_targets + 1) * sizeof(*values));
@@ -353,9 +350,9 @@ static void set_direction(struct gn_schedule *s, const struct selection *of, con
 static bool are_links(struct gn_schedule *s, const struct gn_field *f)
 {
 	if (!f->items)
-		gn_diag_error(s->p->diag, f->at->loc,
-			      "\"set: network\" applies only to a topology "
-			      "without links; name a link's ends, as in [a, b]");
+		gn_value_error(s->p, f->at,
+			       "\"set: network\" applies only to a topology "
+			       "without links; name a link's ends, as in [a, b]");
 	return f->items != NULL;
 }
 
@@ -401,12 +398,12 @@ static bool check_rule(struct gn_schedule *s, struct gn_shape *shape, uint32_t f
 	else if (fields & (GN_SHAPE_JITTER | GN_SHAPE_DISTRIBUTION) && !(fields & GN_SHAPE_DELAY))
 		problem = "jitter needs a delay of their own to vary; add the key \"delay\"";
 	if (problem && s->raw->port.at)
-		gn_diag_error(
-			s->p->diag, s->raw->port.at->key_loc,
+		gn_key_error(
+			s->p, s->raw->port.at,
 			"one port can get only random loss, and a delay with its jitter and distribution; set other keys for the whole link");
 	else if (problem)
-		gn_diag_error(s->p->diag, f->at->loc, "there is no link between %s and %s, and %s",
-			      ends[0].text, ends[1].text, problem);
+		gn_value_error(s->p, f->at, "there is no link between %s and %s, and %s", ends[0].text,
+			       ends[1].text, problem);
 	else if (gn_pair_revalidate(shape, fields, &err))
 		gn_diag_error(s->p->diag, s->raw->shape.raw.loc, "%s", err.text);
 	else
@@ -465,10 +462,10 @@ static bool check_flap(struct gn_schedule *s, gn_time *ret_last)
 	gn_time last;
 
 	if (raw->down_for.number >= raw->every.number) {
-		gn_diag_error(s->p->diag, raw->down_for.at->loc,
-			      "\"down_for\" must be shorter than the "
-			      "interval between link flaps (\"every: %s\")",
-			      gn_unit_format(GN_QUANTITY_DURATION, raw->every.number, text[0]));
+		gn_value_error(s->p, raw->down_for.at,
+			       "\"down_for\" must be shorter than the "
+			       "interval between link flaps (\"every: %s\")",
+			       gn_unit_format(GN_QUANTITY_DURATION, raw->every.number, text[0]));
 		return false;
 	}
 	if (__builtin_mul_overflow(raw->repeat.number - 1, raw->every.number, &last) ||
@@ -481,10 +478,10 @@ static bool check_flap(struct gn_schedule *s, gn_time *ret_last)
 		return true;
 	const bool rounds = last < s->p->t.duration;
 
-	gn_diag_error(s->p->diag, raw->repeat.at->loc, "the last flap would be at %s, but the %s %s",
-		      gn_unit_format(GN_QUANTITY_DURATION, last, text[0]),
-		      rounds ? "last round is at" : "run ends after",
-		      gn_unit_format(GN_QUANTITY_DURATION, rounds ? end - 1 : s->p->t.duration, text[1]));
+	gn_value_error(s->p, raw->repeat.at, "the last flap would be at %s, but the %s %s",
+		       gn_unit_format(GN_QUANTITY_DURATION, last, text[0]),
+		       rounds ? "last round is at" : "run ends after",
+		       gn_unit_format(GN_QUANTITY_DURATION, rounds ? end - 1 : s->p->t.duration, text[1]));
 	return false;
 }
 
@@ -511,8 +508,8 @@ static void switch_port(struct gn_schedule *s)
 	const struct gn_shape shape = { .loss_ppm = s->verb == GN_ACTION_DOWN ? 1000000 : 0 };
 
 	if (s->raw->carrier.number)
-		gn_diag_error(s->p->diag, s->raw->carrier.at->key_loc,
-			      "a link loses its carrier for all traffic; remove \"carrier\" or \"port\"");
+		gn_key_error(s->p, s->raw->carrier.at,
+			     "a link loses its carrier for all traffic; remove \"carrier\" or \"port\"");
 	else
 		plan_set(s, (struct gn_shape[]){ shape, shape },
 			 (const uint32_t[]){ GN_SHAPE_LOSS, GN_SHAPE_LOSS });

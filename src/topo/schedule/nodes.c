@@ -4,8 +4,7 @@
 #include <strings.h>
 
 #include "topo/container.h"
-#include "topo/ethernet.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "topo/schedule/schedule.h"
 
 /* ---- targets ---- */
@@ -30,9 +29,8 @@ static bool resolve_running(struct gn_schedule *s, const struct gn_field *writte
 		if (gn_member_of(&p->t, v) != GN_NONE || (p->t.nodes && p->t.nodes[v].program))
 			continue;
 		if (!p->members_invalid)
-			gn_diag_error(p->diag, written->at->loc,
-				      "%s has no gossip process or program to act on",
-				      gn_node_name(&p->t, v, text));
+			gn_value_error(p, written->at, "%s has no gossip process or program to act on",
+				       gn_node_name(&p->t, v, text));
 		return false;
 	}
 	return name->count;
@@ -46,8 +44,8 @@ uint32_t gn_schedule_nodes(struct gn_schedule *s, const struct gn_field *written
 	bool good = true;
 
 	if (!written->n)
-		gn_diag_error(s->p->diag, written->at->loc,
-			      "the list of nodes is empty; name at least one node for this action");
+		gn_value_error(s->p, written->at,
+			       "the list of nodes is empty; name at least one node for this action");
 	for (uint32_t i = 0; i < written->n; i++)
 		good &= resolve_running(s, &names[i], &list);
 	for (size_t i = 0; i < list.n; i++)
@@ -75,14 +73,14 @@ static bool check_target(struct gn_schedule *s, const struct gn_field *written, 
 	const struct gn_topology *t = &s->p->t;
 
 	if (verb->targets == GN_ACTS_ON_HOSTS && gn_bridges(t->nodes[node].kind))
-		gn_diag_error(s->p->diag, written->at->loc,
-			      "the action \"%s\" applies only to hosts and routers, and %s is neither; use "
-			      "\"down\" on its links",
-			      verb->name, t->nodes[node].name);
+		gn_value_error(s->p, written->at,
+			       "the action \"%s\" applies only to hosts and routers, and %s is neither; use "
+			       "\"down\" on its links",
+			       verb->name, t->nodes[node].name);
 	else if (verb->targets == GN_ACTS_ON_GOSSIP && !gn_gossips(t, node))
-		gn_diag_error(s->p->diag, written->at->loc,
-			      "the action \"%s\" works only on gossip processes, but %s runs a program",
-			      verb->name, t->nodes[node].name);
+		gn_value_error(s->p, written->at,
+			       "the action \"%s\" works only on gossip processes, but %s runs a program",
+			       verb->name, t->nodes[node].name);
 	else
 		return true;
 	return false;
@@ -183,13 +181,13 @@ static bool check_upgrade(struct gn_schedule *s, const struct gn_node *n)
 	const struct gn_raw_action *raw = s->raw;
 
 	if (raw->image.at && !n->program->container)
-		gn_diag_error(
-			s->p->diag, raw->image.at->key_loc,
+		gn_key_error(
+			s->p, raw->image.at,
 			"%s is not a container, so it cannot get an image; change its \"command\" instead",
 			n->name);
 	else if (raw->command.at && !n->program->container != !s->upgrade->container)
-		gn_diag_error(
-			s->p->diag, raw->command.at->key_loc,
+		gn_key_error(
+			s->p, raw->command.at,
 			"containers and programs of this machine cannot get the same command; roll them separately");
 	else
 		return true;
@@ -313,13 +311,13 @@ static void check_real_disks(struct gn_schedule *s, const struct gn_action *a)
 		const struct gn_node *n = gn_has_real_disk(&s->p->t, *v) ? &s->p->t.nodes[*v] : NULL;
 
 		if (n && s->raw->lose.at && !a->loses)
-			gn_diag_error(
-				s->p->diag, s->raw->lose.at->loc,
+			gn_value_error(
+				s->p, s->raw->lose.at,
 				"%s has a real disk, which always loses its unsynced data; remove \"lose\", or use \"kill\"",
 				n->name);
 		else if (n && *n->program->writable)
-			gn_diag_error(
-				s->p->diag, s->raw->verb[s->verb].at->loc,
+			gn_value_error(
+				s->p, s->raw->verb[s->verb].at,
 				"a power loss would spare %s, which is not on the real disk of %s; remove \"writable\", and keep those files in /var/lib",
 				*n->program->writable, n->name);
 		else
@@ -410,13 +408,13 @@ static const struct named_signal *find_signal(struct gn_schedule *s, const struc
 		if (strcasecmp(name, k->name))
 			continue;
 		if (!is_allowed)
-			gn_diag_error(s->p->diag, f->at->loc,
-				      "use the action \"%s\" instead of the signal %s, or name a \"process\"",
-				      k->verb, k->name);
+			gn_value_error(
+				s->p, f->at,
+				"use the action \"%s\" instead of the signal %s, or name a \"process\"",
+				k->verb, k->name);
 		return is_allowed ? k : NULL;
 	}
-	gn_diag_error(s->p->diag, f->at->loc, "cannot send the signal \"%s\"; use one of %s", f->text,
-		      names.text);
+	gn_value_error(s->p, f->at, "cannot send the signal \"%s\"; use one of %s", f->text, names.text);
 	return NULL;
 }
 
@@ -433,8 +431,7 @@ static void plan_signal(struct gn_schedule *s, const struct named_signal *signal
 	a.detail =
 		a.process ? gn_arena_format(&s->p->arena, "%s to %s", signal->name, a.process) : signal->name;
 	if (a.process && !*a.process)
-		gn_diag_error(s->p->diag, process->at->loc,
-			      "the key \"process\" is empty; give the name of a process");
+		gn_value_error(s->p, process->at, "the key \"process\" is empty; give the name of a process");
 	gn_schedule_add(s, &a);
 }
 
@@ -450,8 +447,8 @@ void gn_schedule_kill(struct gn_schedule *s)
 	if (!s->raw->process.at)
 		gn_schedule_on_nodes(s);
 	else if (of_restart)
-		gn_diag_error(
-			s->p->diag, of_restart->key_loc,
+		gn_key_error(
+			s->p, of_restart,
 			"gossipnet cannot start a single process again; remove the key \"%s\" or \"process\"",
 			of_restart->key);
 	else
@@ -486,11 +483,11 @@ static void check_option(struct gn_schedule *s, size_t first, const struct gn_fi
 	if (first == s->n || !check_programs(s, &s->drafts[first].action, what, f->at->key_loc))
 		return;
 	if (stops_program(s) && (first + 1 == s->n || !s->drafts[first + 1].action.ends))
-		gn_diag_error(s->p->diag, f->at->key_loc,
-			      "with the action \"%s\", \"%s\" applies when the program starts again; %s",
-			      gn_action_name(s->verb), what,
-			      s->raw->lasting.at ? "make \"for\" end before the run does"
-						 : "add the key \"for\"");
+		gn_key_error(s->p, f->at,
+			     "with the action \"%s\", \"%s\" applies when the program starts again; %s",
+			     gn_action_name(s->verb), what,
+			     s->raw->lasting.at ? "make \"for\" end before the run does"
+						: "add the key \"for\"");
 }
 
 void gn_schedule_check_crash_options(struct gn_schedule *s, size_t first)
@@ -500,12 +497,12 @@ void gn_schedule_check_crash_options(struct gn_schedule *s, size_t first)
 	if (raw->wipe.number)
 		check_option(s, first, &raw->wipe, "wipe");
 	if (raw->expect.at && s->verb == GN_ACTION_RUN && expects_crash(raw))
-		gn_diag_error(s->p->diag, raw->expect.at->loc,
-			      "\"expect: crash\" applies to faults; for a command, write \"expect: fail\"");
+		gn_value_error(s->p, raw->expect.at,
+			       "\"expect: crash\" applies to faults; for a command, write \"expect: fail\"");
 	else if (raw->expect.at && s->verb != GN_ACTION_RUN && !expects_crash(raw))
-		gn_diag_error(s->p->diag, raw->expect.at->loc,
-			      "with the action \"%s\", the key \"expect\" accepts only the value crash",
-			      gn_action_name(s->verb));
+		gn_value_error(s->p, raw->expect.at,
+			       "with the action \"%s\", the key \"expect\" accepts only the value crash",
+			       gn_action_name(s->verb));
 	else if (expects_crash(raw))
 		check_option(s, first, &raw->expect, "expect: crash");
 }

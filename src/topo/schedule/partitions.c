@@ -3,7 +3,6 @@
 
 #include "config/units.h"
 #include "topo/schedule/schedule.h"
-#include "util/alloc.h"
 
 bool gn_separates_nodes(const struct gn_topology *t, const struct gn_reachability *r, bool routers)
 {

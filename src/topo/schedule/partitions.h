@@ -7,9 +7,6 @@
 
 struct gn_schedule;
 
-/* Warning about a partition or cut that does not separate any hosts. Users who name a router in a
- * partition often mean the hosts behind that router. */
-
 enum { GN_PARTITION_TEXT = 256 };
 
 /* Return whether @r blocks packets between any two hosts or gossiping nodes. With @routers, all routers count
@@ -18,15 +15,17 @@ bool gn_separates_nodes(const struct gn_topology *t, const struct gn_reachabilit
 #define GN_SEPARATES_NO_HOSTS \
 	"does not separate any hosts, because routers keep forwarding; name the hosts behind the router"
 
-/* Format a warning about the first scheduled partition or cut that does not separate any hosts. Return false,
- * with the text "", if there is no such fault. */
+/*
+ * Format a warning about the first scheduled partition or cut that does not separate any hosts. Users who
+ * name a router often mean the hosts behind it. Return false, with the text "", if there is no such fault.
+ */
 bool gn_partition_warning(const struct gn_topology *t, char ret[GN_PARTITION_TEXT]);
 
-/* Warning about a scheduled partition that starts while another one lasts. Only the later partition
- * applies, so it reconnects nodes that the earlier one appears to keep apart. */
-
-/* Add a warning about the first such partition in the sorted schedule @s. A partition that only splits the
- * current parts further reconnects nothing and is not reported. */
+/*
+ * Add a warning about the first partition in the sorted schedule @s that starts while another one lasts. Only
+ * the later one applies, so it reconnects nodes. A partition that only splits the current parts further
+ * reconnects nothing and is not reported.
+ */
 void gn_warn_replaced_partitions(const struct gn_schedule *s);
 
 /* Find two nodes that the partition @before separates and the partition @after does not. Return: whether

@@ -4,10 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "topo/schedule/active_faults.h"
 #include "topo/schedule/partitions.h"
 #include "topo/schedule/selectors.h"
-#include "util/alloc.h"
 #include "util/text.h"
 
 void gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
@@ -121,9 +119,9 @@ static bool find_verb(struct gn_schedule *s)
 		if (!s->raw->verb[i].at)
 			continue;
 		if (n++)
-			gn_diag_error(s->p->diag, s->raw->verb[i].at->key_loc,
-				      "%s and %s are separate actions; put each in its own schedule entry",
-				      gn_verbs[s->verb].name, gn_verbs[i].name);
+			gn_key_error(s->p, s->raw->verb[i].at,
+				     "%s and %s are separate actions; put each in its own schedule entry",
+				     gn_verbs[s->verb].name, gn_verbs[i].name);
 		else
 			s->verb = (enum gn_action_what)i;
 	}
@@ -155,9 +153,9 @@ static bool check_keys(struct gn_schedule *s)
 		const struct gn_field *f = gn_field_of(s->raw, k);
 
 		if (f->at && !belongs(k, s->verb))
-			gn_diag_error(
-				s->p->diag, f->at->key_loc,
-				"the action \"%s\" does not accept the key \"%s\"%s", verb, k->name,
+			gn_key_error(
+				s->p, f->at, "the action \"%s\" does not accept the key \"%s\"%s", verb,
+				k->name,
 				f == &s->raw->port
 					? "; to drop the traffic of one port, use \"down\" with two hosts or groups"
 					: "");
@@ -207,7 +205,7 @@ static void plan_heal(struct gn_schedule *s)
 	if (f->number)
 		gn_schedule_add(s, &a);
 	else
-		gn_diag_error(s->p->diag, f->at->loc, "the key \"heal\" accepts only the value true");
+		gn_value_error(s->p, f->at, "the key \"heal\" accepts only the value true");
 }
 
 /* A sleep is no action, but it needs a stand-in to wait for a trigger. */
@@ -235,8 +233,8 @@ static void (*const planners[GN_N_VERBS])(struct gn_schedule *s) = {
 	[GN_ACTION_POWER_OFF] = gn_schedule_power_off,
 	[GN_ACTION_RESET_CONNECTIONS] = gn_schedule_reset_connections,
 	[GN_ACTION_SIGNAL] = gn_schedule_signal,
-	[GN_ACTION_CLOCK] = gn_schedule_clock_disk,
-	[GN_ACTION_DISK] = gn_schedule_clock_disk,
+	[GN_ACTION_CLOCK] = gn_schedule_clock,
+	[GN_ACTION_DISK] = gn_schedule_disk,
 	[GN_ACTION_FLIP_BIT] = gn_schedule_corruption,
 	[GN_ACTION_TRUNCATE] = gn_schedule_corruption,
 	[GN_ACTION_CHURN] = gn_schedule_churn,
@@ -288,8 +286,8 @@ static void plan_times(struct gn_schedule *s)
 		return;
 	}
 	if (raw->repeat.at && !raw->every.at) {
-		gn_diag_error(s->p->diag, raw->repeat.at->key_loc,
-			      "the key \"repeat\" requires the key \"every\", the interval between actions");
+		gn_key_error(s->p, raw->repeat.at,
+			     "the key \"repeat\" requires the key \"every\", the interval between actions");
 		return;
 	}
 	const size_t errors = gn_diag_count(s->p->diag);
@@ -430,9 +428,9 @@ static void plan_limit(struct gn_schedule *s, const struct gn_raw_node *n, const
 
 		if (gn_member_of(&s->p->t, v) != GN_NONE || (s->p->nodes && s->p->nodes[v].program))
 			continue;
-		gn_diag_error(s->p->diag, f->at->key_loc,
-			      "cannot apply a resource limit to %s: it has no gossip process or program",
-			      n->name.text);
+		gn_key_error(s->p, f->at,
+			     "cannot apply a resource limit to %s: it has no gossip process or program",
+			     n->name.text);
 		return;
 	}
 	gn_schedule_add(s, &a);
@@ -505,7 +503,8 @@ int gn_topology_plan_action(const struct gn_topology *t, const char *text, gn_ti
 
 bool gn_action_lasts(const struct gn_action *a)
 {
-	const bool is_normal = (a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK) && !a->clock_disk;
+	const bool is_normal =
+		(a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK) && !a->clock && !a->disk;
 
 	return !a->ends && !a->selection && !is_normal && gn_has_word(gn_verbs[a->what].accepts ?: "", "for");
 }

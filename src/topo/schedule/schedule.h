@@ -84,7 +84,8 @@ enum gn_region_part gn_schedule_region_part(const struct gn_schedule *s);
 void gn_schedule_set(struct gn_schedule *s);
 void gn_schedule_links(struct gn_schedule *s); /* down, up, flap */
 void gn_schedule_sides(struct gn_schedule *s); /* partition, cut */
-void gn_schedule_clock_disk(struct gn_schedule *s);
+void gn_schedule_clock(struct gn_schedule *s);
+void gn_schedule_disk(struct gn_schedule *s);
 void gn_schedule_power_off(struct gn_schedule *s);
 void gn_schedule_reset_connections(struct gn_schedule *s);
 void gn_schedule_roll(struct gn_schedule *s);
@@ -96,6 +97,16 @@ void gn_schedule_on_nodes(struct gn_schedule *s);   /* all other verbs on nodes 
 /* Mark the targets of @a, so that their programs start as with this value of the node key `faults`. During a
  * run, it is too late for that. */
 void gn_schedule_prepare(struct gn_schedule *s, const struct gn_action *a, const char *faults);
+/* Begin the action of a `clock` or `disk` entry. Return false if its value is "normal". */
+bool gn_schedule_begin_prepared(struct gn_schedule *s, struct gn_action *ret);
+void gn_schedule_add_prepared(struct gn_schedule *s, struct gn_action a);
+
+/* Report @f if the entry has that key. */
+void gn_schedule_refuse_key(struct gn_schedule *s, const struct gn_field *f);
+
+/* Return @text followed by the key and value of @f, if the entry has that key. */
+const char *gn_schedule_describe(struct gn_schedule *s, const char *text, const struct gn_field *f);
+
 /* Return the pattern @text without "./" at its start and slashes at its end, so "/" becomes the empty text.
  */
 const char *gn_trim_path(struct gn_planning *p, const char *text);
@@ -177,6 +188,11 @@ const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y);
 
 int gn_planning_schedule(struct gn_planning *p); /* `schedule:` */
 int gn_planning_pairs(struct gn_planning *p);	 /* the addresses of the hosts in a `set` without a link */
+
+/* Plan the keys of the node entry @n that concern faults. The first function calls the others. */
+void gn_planning_preparations(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret);
+void gn_planning_clock(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret);
+void gn_planning_disk(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret);
 
 /* Return whether the `schedule:` of the topology file has any `run:` entry, which executes a command in a
  * node. */

@@ -8,10 +8,9 @@
 #include "topo/trigger.h"
 #include "topo/programs/programs.h"
 #include "topo/schedule/schedule.h"
-#include "util/alloc.h"
 #include "util/rand.h"
 
-/* Chooses the nodes for the selectors of a schedule entry. */
+/* ---- choosing during a run ---- */
 
 /* Reasons to prefer other nodes; the gravest has the highest bit. */
 enum { PAUSED = 1, USED = 2, UNAFFECTED = 4 };
@@ -329,9 +328,9 @@ static int find_stateful(struct gn_planning *p, const struct gn_raw_selector *ra
 			(struct gn_name){ .text = g->name, .first = g->first, .count = g->count };
 	}
 	if (!list->n)
-		gn_diag_error(p->diag, raw->state.at->key_loc,
-			      "no node has a state; add the key \"state\" to the nodes, or choose with "
-			      "\"random\", \"minority\" or \"majority\"");
+		gn_key_error(p, raw->state.at,
+			     "no node has a state; add the key \"state\" to the nodes, or choose with "
+			     "\"random\", \"minority\" or \"majority\"");
 	return list->n ? 0 : -EINVAL;
 }
 
@@ -349,7 +348,7 @@ static int find_named(struct gn_planning *p, const struct gn_raw_selector *raw,
 	const struct gn_field *names = written->items;
 
 	if (!written->n)
-		gn_diag_error(p->diag, written->at->loc, "the list of candidates is empty; name a group");
+		gn_value_error(p, written->at, "the list of candidates is empty; name a group");
 	for (uint32_t i = 0; i < written->n; i++) {
 		const int r =
 			gn_planning_expand(p, &names[i], raw->state.at ? GN_REGION_STATEFUL : part, list);
@@ -358,8 +357,8 @@ static int find_named(struct gn_planning *p, const struct gn_raw_selector *raw,
 			return r;
 		if (!raw->state.at || gn_reports_states(&p->t, list->of[list->n - 1].first, raw->state.text))
 			continue;
-		gn_diag_error(
-			p->diag, raw->state.at->key_loc,
+		gn_key_error(
+			p, raw->state.at,
 			"%s has no state to choose by; add the key \"state\" to its entry under \"nodes\"",
 			names[i].text);
 		return -EINVAL;
@@ -438,8 +437,8 @@ static void widen_to_regions(struct gn_planning *p, const struct gn_raw_selector
 		const struct gn_region *r = p->t.regions ? p->t.nodes[*v].region : NULL;
 
 		if (!r) {
-			gn_diag_error(
-				p->diag, raw->scope.at->loc,
+			gn_value_error(
+				p, raw->scope.at,
 				"%s is in no region; place it with \"regions\" and \"region\", or remove \"scope\"",
 				gn_node_name(&p->t, *v, name));
 			return;
@@ -504,18 +503,18 @@ static bool find_count(struct gn_planning *p, const struct gn_raw_selector *raw,
 	uint64_t count = 0;
 
 	if (raw->minority.at && n < 3) {
-		gn_diag_error(p->diag, raw->minority.at->loc,
-			      "a minority of %u %s%s is empty; name at least 3 %ss, or use \"random\"", n,
-			      unit, n == 1 ? "" : "s", unit);
+		gn_value_error(p, raw->minority.at,
+			       "a minority of %u %s%s is empty; name at least 3 %ss, or use \"random\"", n,
+			       unit, n == 1 ? "" : "s", unit);
 		return false;
 	}
 	if (raw->minority.at || raw->majority.at) {
 		count = raw->minority.at ? (n - 1) / 2 : n / 2 + 1;
 	} else if (strcmp(raw->count.text, "all") &&
 		   (!gn_parse_u64(raw->count.text, &count) || !count || count > n)) {
-		gn_diag_error(p->diag, raw->count.at->loc,
-			      "count must be from 1 to %u, the number of candidates%s, not \"%s\"", n,
-			      raw->state.at ? ", or all" : "", raw->count.text);
+		gn_value_error(p, raw->count.at,
+			       "count must be from 1 to %u, the number of candidates%s, not \"%s\"", n,
+			       raw->state.at ? ", or all" : "", raw->count.text);
 		return false;
 	}
 	s->count = (uint32_t)count;

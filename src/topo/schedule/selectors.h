@@ -16,8 +16,7 @@
 #include "topo/schedule/actions.h"
 #include "topo/schedule/active_faults.h"
 
-/* The nodes that the selectors of a schedule entry, such as {state: leader}, have chosen during a run. */
-
+/* The nodes that a selector has chosen during a run. */
 struct gn_chosen {
 	const char *label;     /* the selector in words, such as "leader" or "random follower" */
 	const uint32_t *nodes; /* in ascending order */

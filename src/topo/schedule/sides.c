@@ -2,10 +2,8 @@
 /* Plans the schedule's actions that separate sets of nodes: partition and cut. */
 #include <string.h>
 
-#include "topo/schedule/active_faults.h"
 #include "topo/schedule/partitions.h"
 #include "topo/schedule/schedule.h"
-#include "util/alloc.h"
 
 enum { PARTS_MAX = UINT8_MAX - 1, UNLISTED = UINT16_MAX };
 
@@ -46,10 +44,10 @@ static bool is_cut(const struct draft *d)
 
 static int report_too_many(const struct draft *d)
 {
-	gn_diag_error(d->s->p->diag, d->written->at->loc,
-		      "the overlapping parts divide the nodes into more than %d groups that have the same "
-		      "parts; use fewer parts",
-		      GN_REACH_CLASSES);
+	gn_value_error(d->s->p, d->written->at,
+		       "the overlapping parts divide the nodes into more than %d groups that have the same "
+		       "parts; use fewer parts",
+		       GN_REACH_CLASSES);
 	return -EINVAL;
 }
 
@@ -85,9 +83,9 @@ static int put_node(struct draft *d, const struct gn_field *written, uint32_t no
 	if (has(&d->sets[before], side)) {
 		if (is_listed_by_region(d, node, side))
 			return 0;
-		gn_diag_error(d->s->p->diag, written->at->loc, "%s is listed twice in one %s",
-			      gn_node_name(&d->s->p->t, node, text),
-			      is_cut(d) ? "set of the cut" : "part of the partition");
+		gn_value_error(d->s->p, written->at, "%s is listed twice in one %s",
+			       gn_node_name(&d->s->p->t, node, text),
+			       is_cut(d) ? "set of the cut" : "part of the partition");
 		return -EINVAL;
 	}
 	if (!d->sets[before].extended) {
@@ -110,10 +108,10 @@ static int put_name(struct draft *d, const struct gn_field *written, uint32_t si
 	if (!gn_planning_resolve_any(p, written, &name))
 		return -EINVAL;
 	if (name.count && gn_bridges(gn_group_of(&p->t, name.first)->kind)) {
-		gn_diag_error(p->diag, written->at->loc,
-			      "%s is a switch or hub; a %s can list only hosts and routers%s",
-			      gn_node_name(&p->t, name.first, text), d->verb,
-			      is_cut(d) ? ", and \"down\" takes a link down" : "");
+		gn_value_error(p, written->at,
+			       "%s is a switch or hub; a %s can list only hosts and routers%s",
+			       gn_node_name(&p->t, name.first, text), d->verb,
+			       is_cut(d) ? ", and \"down\" takes a link down" : "");
 		return -EINVAL;
 	}
 	for (uint32_t v = name.first; !r && v < name.first + name.count; v++)
@@ -150,8 +148,8 @@ static int read_sides(struct draft *d)
 		const struct gn_field *names = sides[k].items;
 
 		if (!sides[k].n)
-			gn_diag_error(d->s->p->diag, sides[k].at->loc, "this %s of the %s has no nodes",
-				      is_cut(d) ? "set" : "part", d->verb);
+			gn_value_error(d->s->p, sides[k].at, "this %s of the %s has no nodes",
+				       is_cut(d) ? "set" : "part", d->verb);
 		good &= sides[k].n > 0;
 		for (size_t i = 0; i < d->n_sets; i++)
 			d->sets[i].extended = 0;
@@ -267,16 +265,17 @@ static bool check_parts(const struct draft *d, const struct gn_reachability *rea
 
 		if (other == GN_NONE)
 			continue;
-		gn_diag_error(d->s->p->diag, parts[k].at->loc,
-			      "this part has no effect, because part %u also lists all its nodes; to isolate "
-			      "them, list them in no other part",
-			      other + 1);
+		gn_value_error(
+			d->s->p, parts[k].at,
+			"this part has no effect, because part %u also lists all its nodes; to isolate "
+			"them, list them in no other part",
+			other + 1);
 		return false;
 	}
 	if (memchr(reach->blocked, 1, (size_t)reach->n_classes * reach->n_classes))
 		return true;
-	gn_diag_error(d->s->p->diag, d->written->at->loc, "the partition separates nothing: %s",
-		      d->written->n == 1 ? "all nodes are in one part" : "any two nodes share a part");
+	gn_value_error(d->s->p, d->written->at, "the partition separates nothing: %s",
+		       d->written->n == 1 ? "all nodes are in one part" : "any two nodes share a part");
 	return false;
 }
 
@@ -287,14 +286,14 @@ static bool check_effect(const struct draft *d, const struct gn_action *a)
 	if (!is_cut(d) && !check_parts(d, &a->sides->reach))
 		return false;
 	if (is_cut(d) && !gn_separates_nodes(&p->t, &a->sides->reach, true)) {
-		gn_diag_error(p->diag, d->written->at->loc,
-			      "the cut separates nothing: both sets consist of the same node");
+		gn_value_error(p, d->written->at,
+			       "the cut separates nothing: both sets consist of the same node");
 		return false;
 	}
 	/* In a file, this is only a warning. */
 	if (p->raw || gn_separates_nodes(&p->t, &a->sides->reach, false))
 		return true;
-	gn_diag_error(p->diag, d->written->at->loc, "this %s " GN_SEPARATES_NO_HOSTS, d->verb);
+	gn_value_error(p, d->written->at, "this %s " GN_SEPARATES_NO_HOSTS, d->verb);
 	return false;
 }
 
@@ -305,11 +304,10 @@ static bool check_count(const struct draft *d)
 	if (is_cut(d) ? f->n == 2 : f->n && f->n <= PARTS_MAX)
 		return true;
 	if (is_cut(d))
-		gn_diag_error(d->s->p->diag, f->at->loc,
-			      "\"cut\" needs two sets of nodes, as in [a, b] or [[a], [b, c]]");
+		gn_value_error(d->s->p, f->at,
+			       "\"cut\" needs two sets of nodes, as in [a, b] or [[a], [b, c]]");
 	else
-		gn_diag_error(d->s->p->diag, f->at->loc, "\"partition\" needs 1 to %d lists of nodes",
-			      PARTS_MAX);
+		gn_value_error(d->s->p, f->at, "\"partition\" needs 1 to %d lists of nodes", PARTS_MAX);
 	return false;
 }
 

@@ -5,7 +5,6 @@
 
 #include "topo/schedule/schedule.h"
 #include "topo/schedule/selectors.h"
-#include "util/alloc.h"
 
 enum { CHECKED_ENDS_MAX = 256 }; /* up to this many candidates for an end of links are checked one by one */
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "topo/client.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "topo/programs/programs.h"
 #include "topo/schedule/schedule.h"
 #include "topo/schedule/selectors.h"
@@ -41,8 +41,7 @@ static void read_client(struct gn_planning *p, const struct gn_field *name, stru
 		ret->n_nodes = c->n_nodes;
 		return;
 	}
-	gn_diag_error(p->diag, name->at->loc, "there is no client \"%s\"; name an entry of \"clients\"",
-		      name->text);
+	gn_value_error(p, name->at, "there is no client \"%s\"; name an entry of \"clients\"", name->text);
 }
 
 static bool has_events(const struct gn_topology *t, const struct gn_trigger *trigger, uint32_t node)
@@ -69,8 +68,8 @@ static void read_nodes(struct gn_planning *p, const struct gn_raw_trigger *raw, 
 			k++;
 		if (k == list.n)
 			continue;
-		gn_diag_error(p->diag, names[i].at->loc, "%s cannot fire this trigger; name nodes with %s",
-			      names[i].text, needed);
+		gn_value_error(p, names[i].at, "%s cannot fire this trigger; name nodes with %s",
+			       names[i].text, needed);
 		return;
 	}
 	for (const struct gn_group *g = p->t.groups; !raw->node.at && g < p->t.groups + p->t.n_groups; g++)
@@ -89,11 +88,11 @@ static void check_value(struct gn_planning *p, const struct gn_field *event, enu
 	struct gn_err why;
 
 	if (!*event->text)
-		gn_diag_error(p->diag, event->at->loc, "the key \"%s\" is empty; give %s", event->at->key,
-			      gn_trigger_holds_call(kind) ? "a pattern of paths, or / for all files"
-							  : "a value");
+		gn_value_error(p, event->at, "the key \"%s\" is empty; give %s", event->at->key,
+			       gn_trigger_holds_call(kind) ? "a pattern of paths, or / for all files"
+							   : "a value");
 	else if (kind == GN_ON_OUTPUT && gn_pattern_new(event->text, &pattern, &why) < 0)
-		gn_diag_error(p->diag, event->at->loc, "output: %s", why.text);
+		gn_value_error(p, event->at, "output: %s", why.text);
 	gn_pattern_free(pattern);
 }
 
@@ -119,7 +118,7 @@ const struct gn_trigger *gn_schedule_read_trigger(struct gn_schedule *s, const s
 	struct gn_trigger t = { .count = (uint32_t)raw->count.number, .selection = selection };
 
 	if (conflict) {
-		gn_diag_error(p->diag, s->raw->when.at->key_loc, "%s", conflict);
+		gn_key_error(p, s->raw->when.at, "%s", conflict);
 		return NULL;
 	}
 	while (!raw->event[t.kind].at)
@@ -139,8 +138,8 @@ const struct gn_trigger *gn_schedule_read_trigger(struct gn_schedule *s, const s
 		return NULL;
 	for (uint32_t i = 0; gn_trigger_holds_call(t.kind) && i < t.n_nodes; i++) {
 		if (gn_has_real_disk(&p->t, t.nodes[i])) {
-			gn_diag_error(
-				p->diag, event->at->key_loc,
+			gn_key_error(
+				p, event->at,
 				"%s has a real disk, so its calls are not intercepted; use the trigger \"acknowledged\", a \"sync_delay\" or \"disk: model\"",
 				p->nodes[t.nodes[i]].name);
 			return NULL;

@@ -9,7 +9,7 @@
 #include "live/node/container/stage.h"
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/setup.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/fd_passing.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"

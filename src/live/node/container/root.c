@@ -11,7 +11,7 @@
 
 #include "live/net/sysctls.h"
 #include "live/node/container/stage.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/text.h"
 #include "util/walk.h"
 

@@ -8,7 +8,7 @@
 #include "live/node/files.h"
 #include "live/node/shm.h"
 #include "store/directory.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 
 #ifndef MOUNT_ATTR_IDMAP /* Linux 5.12 */
 #define MOUNT_ATTR_IDMAP 0x00100000

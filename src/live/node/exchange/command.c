@@ -5,7 +5,6 @@
 #include <sys/ioctl.h>
 
 #include "live/node/exchange/transport.h"
-#include "live/node/mounts.h"
 #include "live/node/sandbox/sandbox.h"
 
 struct command_exchange {

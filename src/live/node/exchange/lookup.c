@@ -3,7 +3,6 @@
 
 #include <netdb.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "util/ip.h"

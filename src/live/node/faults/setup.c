@@ -8,7 +8,7 @@
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/clock/tracer.h"
 #include "live/node/faults/disk/disk.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/fd_passing.h"
 #include "util/mount.h"
 #include "util/privileges.h"

@@ -1,4 +1,10 @@
 /* SPDX-License-Identifier: MIT */
+/*
+ * The main loop of a client. Its requests follow a fixed timetable whatever the replies, and latency counts
+ * from the planned time. A client that waited for replies would send almost nothing during an outage, which
+ * would then vanish from the percentiles. A late client makes the verdict suspect instead of blaming the
+ * service.
+ */
 #include "live/features/clients/process/client.h"
 
 #include <fcntl.h>
@@ -16,8 +22,7 @@
 #include "util/fd_passing.h"
 #include "util/reaper.h"
 
-/* A client's requests. They follow a fixed timetable whatever the replies, and latency counts from the
- * planned time, so that a slow server cannot reduce the number of requests that see it. */
+/* ---- requests ---- */
 
 enum {
 	SPARE_FILES = 64,

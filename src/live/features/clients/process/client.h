@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The client process, which sends the requests of one instance of an entry of `clients:`, and the state that
- * client.c, verify.c and workload.c share.
+ * The client process: one instance of an entry of `clients:`. It is the init process of a PID namespace in
+ * the node's sandbox. It is an instrument, so faults do not stop it, and the node's limits do not apply.
+ *
+ * It talks to the main process over a SOCK_SEQPACKET socket. It receives single orders, and sends batches of
+ * records. It has the privileges of its commands, so the main process validates the records.
  */
 #ifndef GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H
 #define GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H
@@ -11,15 +14,6 @@
 #include "live/node/exchange/exchange.h"
 #include "live/node/mounts.h"
 #include "live/node/shared.h"
-#include "topo/client.h"
-
-/*
- * The client process: one instance of an entry of `clients:`. It is the init process of a PID namespace in
- * the node's sandbox. It is an instrument, so faults do not stop it, and the node's limits do not apply.
- *
- * It talks to the main process over a SOCK_SEQPACKET socket. It receives single orders, and sends batches of
- * records. It has the privileges of its commands, so the main process validates the records.
- */
 
 /* The targets of a client that are in the state that it follows, by their index in the plan. */
 struct gn_target_set {

@@ -14,7 +14,7 @@
 
 #include "live/node/faults/clock/clock.h"
 #include "live/node/faults/intercept/interrupts.h"
-#include "topo/clock_disk.h"
+#include "topo/program.h"
 #include "util/proc.h"
 #include "util/spawn.h"
 

@@ -56,7 +56,7 @@ static void consider(struct gn_damage *d, const char *path, const struct stat *s
 	c->path = gn_strdup(path);
 }
 
-static void search(struct gn_damage *d, const char *dir, const struct gn_clock_disk_fault *f, gn_time since,
+static void search(struct gn_damage *d, const char *dir, const struct gn_disk_fault *f, gn_time since,
 		   struct choice *c)
 {
 	GN_CLEANUP(gn_close_p) int top = gn_root_open_exactly(d->root, dir, O_PATH | O_DIRECTORY);
@@ -115,8 +115,8 @@ static void make_durable(const struct gn_damage *d, int fd)
 		gn_shadow_commit(d->log, s, fd, 0, GN_UNDO_ENDLESS);
 }
 
-int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_clock_disk_fault *f, bool flips,
-	       gn_time since, struct gn_err *err)
+int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_disk_fault *f, bool flips, gn_time since,
+	       struct gn_err *err)
 {
 	GN_CLEANUP(choice_done) struct choice c = { 0 };
 

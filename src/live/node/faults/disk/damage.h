@@ -9,7 +9,7 @@
 
 #include "live/node/faults/disk/undo_log.h"
 #include "store/disk_damage.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/rand.h"
 
 struct gn_damage {
@@ -43,7 +43,7 @@ int gn_write_back_shadows(const struct gn_undo_log *log, int root, bool is_sync)
  * Apply @f, of a `flip-bit` or else a `truncate`, to one of the files below @dirs that match its path. Files
  * that have changed @since that time (CLOCK_REALTIME) are preferred. Report nothing if no file is suitable.
  */
-int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_clock_disk_fault *f, bool flips,
-	       gn_time since, struct gn_err *err);
+int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_disk_fault *f, bool flips, gn_time since,
+	       struct gn_err *err);
 
 #endif

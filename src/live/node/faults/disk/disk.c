@@ -10,7 +10,7 @@
 #include "live/node/faults/intercept/interrupts.h"
 #include "live/node/triggers.h"
 #include "store/gaps.h"
-#include "topo/clock_disk.h"
+#include "topo/disk.h"
 #include "util/proc.h"
 #include "util/rand.h"
 

@@ -10,7 +10,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
-#include "topo/clock_disk.h"
+#include "topo/program.h"
 #include "util/mount.h"
 #include "util/proc.h"
 

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+/* A planned fault of a program's clock. */
+#ifndef GN_TOPO_CLOCK_H
+#define GN_TOPO_CLOCK_H
+
+#include "topo/topology.h"
+
+struct gn_clock_fault {
+	int64_t step;	   /* ns added to the wall clock */
+	int64_t drift_ppm; /* how much faster the clocks run; valid with @sets_drift */
+	bool sets_drift;
+};
+
+#endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: MIT */
+/* Checks that the protocol can carry the large events, and that the other settings suit streams. */
+#include "topo/gossip/gossip.h"
+
+/* Report that the protocol cannot carry the large payload whose size is written at @size. */
+static void refuse_large_payload(struct gn_planning *p, const struct gn_yaml *size)
+{
+	const struct gn_protocol *q = p->t.gossip.protocol, *other;
+	struct gn_word_list able = { .n = 0 };
+	bool built_in = false;
+
+	for (size_t i = 0; (other = p->options->protocol_at(i)); i++) {
+		built_in |= other == q;
+		if (gn_stream_use_of(other) != GN_STREAMS_NEVER)
+			gn_word_list_add(&able, other->name);
+	}
+	gn_value_error(p, size,
+		       "protocol %s sends events in datagrams, which hold at most %d bytes, not %s; "
+		       "reduce the size, %sor use one of the protocols %s",
+		       q->name, GN_PAYLOAD_MAX, size->text,
+		       built_in ? "" : "add streams to the plugin (see gossipnet-protocol(3)), ", able.text);
+}
+
+static void check_large_payloads(struct gn_planning *p)
+{
+	const struct gn_raw_event *events = p->raw->events.items;
+
+	for (uint32_t i = 0; i < p->raw->events.n; i++) {
+		if (!events[i].size.bad && events[i].size.number > GN_PAYLOAD_MAX)
+			refuse_large_payload(p, events[i].size.at);
+	}
+}
+
+/* Report the settings that model the exchange of single datagrams. */
+static void check_datagram_settings(struct gn_planning *p)
+{
+	const struct gn_raw_gossip *g = p->raw->gossip.items;
+	const struct gn_raw_network *network = p->raw->network.items;
+	const struct gn_protocol *q = p->t.gossip.protocol;
+	const char *when = gn_stream_use_of(q) == GN_STREAMS_ALWAYS ? "" : " if an event is larger than 1k";
+
+	if (p->t.gossip.clock == GN_CLOCK_ROUNDS)
+		gn_value_error(
+			p, g->clock.at,
+			"protocol %s uses TCP streams%s, and a transfer over a stream does not fit into "
+			"a synchronous round; use \"clock: periodic\"",
+			q->name, when);
+	if (p->t.call_loss_ppm)
+		gn_key_error(
+			p, network->call_loss.at,
+			"protocol %s uses TCP streams%s, and a stream has no requests for \"call_loss\" to drop; "
+			"use \"loss\"",
+			q->name, when);
+}
+
+/* Return the value of the protocol's parameter @name, or 0 if there is none. */
+static int64_t parameter(const struct gn_gossip *g, const char *name)
+{
+	const struct gn_parameter *k = gn_parameter_find(g->protocol, name);
+
+	return k && g->parameters ? g->parameters[k - g->protocol->parameters] : 0;
+}
+
+/* A real GossipSub member has a few dozen peers. The default overlay gives it all members. */
+static void check_flooding(struct gn_planning *p)
+{
+	const struct gn_raw_gossip *raw = p->raw->gossip.items;
+	const struct gn_gossip *g = &p->t.gossip;
+
+	if (!raw->overlay.at && raw->protocol.at && parameter(g, "flood_publish") &&
+	    g->n_members > parameter(g, "mesh_high") + 1)
+		gn_yaml_warn(
+			p->reader, raw->protocol.at->loc,
+			"with the default overlay \"full\" and flood_publish, the publisher sends each event to all "
+			"%u other members itself, which bypasses the mesh and can saturate its link; set "
+			"\"overlay: k-out\" with a \"degree\", or \"flood_publish: false\", or confirm \"overlay: full\"",
+			g->n_members - 1);
+}
+
+int gn_planning_streams(struct gn_planning *p)
+{
+	const struct gn_raw_gossip *g = p->raw->gossip.items;
+	const struct gn_protocol *q = p->t.gossip.protocol;
+
+	if (!q || q == &gn_programs_protocol) /* the keys have already been rejected */
+		return 0;
+	if (gn_stream_use_of(q) == GN_STREAMS_NEVER)
+		check_large_payloads(p);
+	else if (gn_cluster_of(&p->t).streams)
+		check_datagram_settings(p);
+	check_flooding(p);
+	if (g->congestion_control.at && !gn_parameter_find(q, "congestion_control") &&
+	    !gn_cluster_of(&p->t).streams)
+		gn_yaml_warn(
+			p->reader, g->congestion_control.at->key_loc,
+			"the key \"congestion_control\" has no effect, because protocol %s %s; remove the key",
+			q->name,
+			gn_stream_use_of(q) == GN_STREAMS_NEVER
+				? "uses no streams"
+				: "uses streams only if an event is larger than 1k");
+	return 0;
+}
