@@ -393,12 +393,12 @@ static const char other_client[] =
 static struct result run(const struct scenario *s)
 {
 	static const struct gn_check_kind kinds[CHECKS] = {
-		[OUTAGE] = { GN_CLAIM_BOUND, .metric = "outage_ns", .phrase = "" },
-		[DOWNTIME] = { GN_CLAIM_BOUND, .metric = "downtime_ns", .phrase = "" },
-		[LATENCY] = { GN_CLAIM_BOUND, .metric = "latency_p99_ns", .phrase = "" },
+		[OUTAGE] = { GN_CLAIM_BOUND, .metric = GN_METRIC_OUTAGE, .phrase = "" },
+		[DOWNTIME] = { GN_CLAIM_BOUND, .metric = GN_METRIC_DOWNTIME, .phrase = "" },
+		[LATENCY] = { GN_CLAIM_BOUND, .metric = GN_METRIC_P99, .phrase = "" },
 		[SERVED] = { .claim = GN_CLAIM_EVENTUALLY },
-		[AGREEMENT] = { GN_CLAIM_BOUND, .metric = "agreement_ns", .phrase = "" },
-		[ELECTIONS] = { GN_CLAIM_BOUND, .metric = "needless_elections", .phrase = "" },
+		[AGREEMENT] = { GN_CLAIM_BOUND, .metric = GN_METRIC_AGREEMENT, .phrase = "" },
+		[ELECTIONS] = { GN_CLAIM_BOUND, .metric = GN_METRIC_NEEDLESS_ELECTIONS, .phrase = "" },
 	};
 	struct result r = { .of = { 0 } };
 	struct gn_err why;

@@ -391,7 +391,7 @@ static void only_records_excuse_a_pause(void **state GN_UNUSED)
 static enum gn_check_outcome outcome_of(enum gn_metric_id metric, double limit, struct run r)
 {
 	sqlite3 *db = derive(r);
-	const struct gn_check_kind kind = { GN_CLAIM_BOUND, .metric = gn_metrics[metric].key, .phrase = "" };
+	const struct gn_check_kind kind = { GN_CLAIM_BOUND, .metric = metric, .phrase = "" };
 	enum gn_check_outcome outcome;
 	struct gn_err why;
 
