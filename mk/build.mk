@@ -39,7 +39,13 @@ PLUGIN_API = $(shell sed -nE '/^static/d; s/^[a-z][a-z0-9_ ]* \**(gn_[a-z0-9_]+)
 
 all: $(BIN)
 
-$(BIN): $(LIB)
+# A new gossip process takes a page fault for each 64 KiB of code that it enters. Linking that code first, and
+# thus together, shortens the start of a large network.
+NODE_START := $(filter $(patsubst %,$(B)/src/%.o,util/spawn util/privileges live/process/processes \
+	live/process/cgroups live/node/shared live/node/event_table live/node/socket live/node/ipc_socket \
+	live/node/addresses live/node/gossip/process live/node/gossip/loop proto/core/% proto/push%),$(OBJ))
+
+$(BIN): $(NODE_START) $(LIB)
 	$(call say,LD,$@)
 	$(Q)$(LINK) $(foreach f,$(PLUGIN_API),-Wl,-u,$(f) -Wl,--export-dynamic-symbol=$(f)) $^ $(PKG_LIBS) $(LDLIBS)
 	$(if $(MISSING),@echo "  built without $(MISSING)")

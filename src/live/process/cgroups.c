@@ -599,10 +599,12 @@ int gn_cgroups_join(struct gn_cgroups *c, const char *node, pid_t pid, struct gn
 void gn_cgroups_join_early(const struct gn_cgroups *c, const struct gn_node *node)
 {
 	for (int k = 0; k < GN_CGROUP_KINDS; k++) {
-		GN_CLEANUP(gn_free_p) char *dir = c->of[k].ready ? node_dir(&c->of[k], node->name) : NULL;
+		if (!c->of[k].ready ||
+		    (k != GN_CGROUP_MEMORY && !(node->program && node->program->container)))
+			continue;
+		GN_CLEANUP(gn_free_p) char *dir = node_dir(&c->of[k], node->name);
 
-		if (dir && (k == GN_CGROUP_MEMORY || (node->program && node->program->container)))
-			write_file(dir, "cgroup.procs", "0"); /* "0" means the writer, in any PID namespace */
+		write_file(dir, "cgroup.procs", "0"); /* "0" means the writer, in any PID namespace */
 	}
 }
 
