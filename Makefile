@@ -12,7 +12,7 @@
 #   make deb         build a Debian package
 #   make plot        plot the newest result, or RUN=NAME; OUT=FILE names the image
 #   make study       run the example study, topo/loglog.study.yaml
-#   make fuzz, make bench, make accuracy, make check-sanitizers: see CONTRIBUTING.md
+#   make fuzz, make bench, make accuracy, make check-sanitizers: see tests/README.md
 #
 #   CC=clang and SAN=address,undefined each build in a separate directory below build/.
 

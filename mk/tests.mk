@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Test programs and test tiers. tests/run executes them; CONTRIBUTING.md describes the tiers.
+# Test programs and test tiers. tests/run executes them; tests/README.md describes the tiers.
 
 programs = $(patsubst %.c,$(B)/%,$(sort $(1)))
 UNIT   := $(call programs,$(shell find tests/unit -name '*_test.c' 2>&-))

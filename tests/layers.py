@@ -89,7 +89,8 @@ def cycle_errors(graph):
 
 
 def map_errors():
-    described = set(re.findall(r"^\| `([a-z_/]+)` \|", Path("CONTRIBUTING.md").read_text(), re.M))
+    layout = Path("CONTRIBUTING.md").read_text().partition("### Outside")[0]
+    described = set(re.findall(r"^\| `([a-z_/]+)` \|", layout, re.M))
     existing = {str(path.parent.relative_to("src")) for path in Path("src").rglob("*.*") if path.is_file()}
     yield from (f"CONTRIBUTING.md does not describe src/{name}" for name in sorted(existing - described))
     yield from (f"CONTRIBUTING.md describes the missing src/{name}" for name in sorted(described - existing))

@@ -19,7 +19,6 @@ for block in block*; do
 		else
 			not_ok "the example that begins with \"$(head -n 1 "$block")\": $said"
 		fi
-		cp "$block" small-world.yaml # an example may include the one before it
 	elif ! grep -q : "$block"; then
 		cp "$block" pairs
 	fi

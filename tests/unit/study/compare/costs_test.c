@@ -220,7 +220,7 @@ static double draw(const struct system *s)
 	return uniform() < s->p ? s->mean * exp(s->variation * normal) : 0;
 }
 
-/* Check the error rates that gossipnet(1) states. */
+/* Check the error rates that docs/accuracy.md states. */
 static void thresholds_are_right_in_so_many_cases(void **state)
 {
 	static const struct {

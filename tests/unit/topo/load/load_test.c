@@ -828,7 +828,8 @@ static void manual_has_every_key(void **state)
 					     "man/gossipnet-ethernet.5",   "man/gossipnet-programs.5",
 					     "man/gossipnet-clients.5",	   "man/gossipnet-gossip.5",
 					     "man/gossipnet-schedule.5",   "man/gossipnet-checks.5",
-					     "man/gossipnet-containers.7", "man/gossipnet-compose.7" };
+					     "man/gossipnet-containers.7", "man/gossipnet-compose.7",
+					     "man/gossipnet-consistency.7" };
 	static char manual[1 << 19];
 
 	(void)state;
