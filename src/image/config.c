@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "image/config.h"
 
-#include <string.h>
-
 #include "util/json_fields.h"
 #include "util/signals.h"
 

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <sha2.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #include "image/image.h"

@@ -7,18 +7,7 @@
 
 #include "image/cache.h"
 #include "image/engine.h"
-#include "image/tar.h"
 #include "util/container_ids.h"
-
-/* The files that make up an image: the members of a tar archive, or the files of a directory. */
-
-struct gn_bundle {
-	int fd;		 /* the directory or the uncompressed archive; -1 until it is opened */
-	json_t *members; /* of an archive: [offset, size] or the target of a link, by absolute path */
-};
-
-/* Find the regular file @path. The caller closes ret->fd. Return: 0 or -Exxx. */
-int gn_bundle_find(const struct gn_bundle *b, const char *path, struct gn_blob *ret, struct gn_err *err);
 
 /*
  * The record of an image has these members: "name", "id", "digest" and "origin" for messages and results;

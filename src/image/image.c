@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides whether the cache has the current image of a source, and loads that image. */
+/* Loads an image from the cache, after updating the cache from the source or from another machine. */
 #include "image/image.h"
 
-#include <string.h>
-
-#include "image/config.h"
-#include "image/fetch.h"
 #include "image/layers.h"
 #include "util/json_fields.h"
 #include "util/log.h"
 #include "util/printable.h"
-#include "util/text.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:/[]"
 

@@ -3,12 +3,8 @@
 #ifndef GN_IMAGE_IMAGE_H
 #define GN_IMAGE_IMAGE_H
 
-#include <stdio.h>
-
 #include "image/config.h"
-#include "topo/container.h"
 #include "util/container_ids.h"
-#include "util/err.h"
 
 struct gn_image {
 	const char *id;	    /* "sha256:..." of the configuration, which Docker shows as the image ID */

@@ -1,23 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Unpacks the layers of an image, and stores them in the cache. */
 #include "image/layers.h"
 
 #include <fcntl.h>
 #include <sha2.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/sysmacros.h>
 #include <sys/xattr.h>
 
 #include "image/image.h"
-#include "image/stack.h"
-#include "image/tar.h"
-#include "util/container_ids.h"
 #include "util/json_fields.h"
 #include "util/log.h"
-
-/* Unpacks a layer as the OCI image specification prescribes ("Image Layer Filesystem Changeset"). */
 
 struct layer_job {
 	struct gn_blob archive;
@@ -331,11 +324,7 @@ static int unpack_in_child(struct layer_job *u, struct gn_err *err)
 	return r;
 }
 
-/*
- * The key of most layers is their diff ID, so that images share them. A layer that deletes files, lacks
- * entries for its directories or links to a lower file is unpacked according to the layers below it, and its
- * key includes their diff IDs.
- */
+/* ---- the cache ---- */
 
 #define CACHE_FORMAT 1
 

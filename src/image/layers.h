@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Brings the layers of an image into the cache. */
+/*
+ * Unpacks the layers of an image into the cache, as the OCI image specification prescribes ("Image Layer
+ * Filesystem Changeset"). A layer is unpacked once, by the containers' root, which has no privileges on the
+ * machine. Every node then mounts it in its own overlay, without copying files or changing their owners.
+ *
+ * The key of most layers is their diff ID, so that images share them. A layer that deletes files, lacks
+ * entries for its directories or links to a lower file is unpacked according to the layers below it, and its
+ * key includes their diff IDs.
+ */
 #ifndef GN_IMAGE_LAYERS_H
 #define GN_IMAGE_LAYERS_H
 
+#include "image/bundle.h"
 #include "image/fetch.h"
 #include "image/manifest.h"
 

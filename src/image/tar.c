@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* One reader decompresses and a second one parses, so that the bytes in between can be counted and hashed. */
+/* Reads tar archives. One reader decompresses and a second one parses, so that the bytes in between can be
+ * counted and hashed. */
 #include "image/tar.h"
 
 #include <archive.h>
@@ -9,7 +10,6 @@
 #include <string.h>
 
 #include "util/library.h"
-#include "util/save.h"
 
 /* clang-format off */
 #define ARCHIVE_FUNCTIONS(F) \

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "import/import.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "import/compose/model.h"

@@ -3,11 +3,19 @@
 
 #include <linux/if_ether.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/heap.h"
-#include "util/util.h"
+
+/* ---- CoDel ---- */
+
+/* CoDel judges the packets of a FIFO queue in order, each with the time at which it reaches the queue's head.
+ * That time may be in the future. */
+struct codel_packet {
+	gn_time entered, dequeued;
+	bool backlogged; /* the queue holds more than one full-size packet besides this one */
+	bool markable;	 /* as in Linux, the packet is marked and sent instead of being dropped */
+};
 
 /* RFC 8289, section 5.6. */
 static gn_time control_law(const struct gn_codel *c, const struct gn_discipline *q, gn_time t)
@@ -16,7 +24,7 @@ static gn_time control_law(const struct gn_codel *c, const struct gn_discipline 
 }
 
 /* The RFC's dodequeue(): return true if the sojourn time has been at or above the target for an interval. */
-static bool is_ok_to_drop(struct gn_codel *c, const struct gn_discipline *q, const struct gn_codel_packet *p)
+static bool is_ok_to_drop(struct gn_codel *c, const struct gn_discipline *q, const struct codel_packet *p)
 {
 	if (p->dequeued - p->entered < q->target || !p->backlogged)
 		c->first_above_time = 0;
@@ -35,10 +43,8 @@ static void enter_drop_state(struct gn_codel *c, const struct gn_discipline *q, 
 	c->drop_next = control_law(c, q, now);
 }
 
-/* Return true if CoDel drops or marks the packet @p.
- *
- * RFC 8289, section 5.5. */
-static bool codel_signals(struct gn_codel *c, const struct gn_discipline *q, const struct gn_codel_packet *p)
+/* Return true if CoDel drops or marks the packet @p (RFC 8289, section 5.5). */
+static bool codel_signals(struct gn_codel *c, const struct gn_discipline *q, const struct codel_packet *p)
 {
 	const bool ok_to_drop = is_ok_to_drop(c, q, p);
 	const bool must_schedule = c->must_schedule;
@@ -63,6 +69,8 @@ static bool codel_signals(struct gn_codel *c, const struct gn_discipline *q, con
 		c->must_schedule = true;
 	return true;
 }
+
+/* ---- slots ---- */
 
 /* A burst that has room. When it fills up, the entry moves on to the end of the next slot, so that finding
  * room does not take longer with a long queue. */
@@ -166,10 +174,8 @@ static void start_next_slot(struct gn_slots *s, struct gn_burst *b, gn_dur lengt
 	s->end--;
 }
 
-/**
- * slots_schedule() - assign a packet of @size bytes that arrives at @now to a burst.
- * @t: on entry, the time at which the packet is ready, not before @now; on return, its departure time.
- */
+/* Assign a packet of @size bytes that arrives at @now to a burst. On entry, *@t is the time at which the
+ * packet is ready, not before @now; on return, its departure time. */
 static void slots_schedule(struct gn_slots *s, const struct gn_slot *config, struct gn_rand *r, uint32_t size,
 			   gn_time now, gn_time *t)
 {
@@ -186,6 +192,8 @@ static void slots_schedule(struct gn_slots *s, const struct gn_slot *config, str
 	if (b->packets == config->packets || (config->bytes && b->bytes >= config->bytes))
 		start_next_slot(s, b, draw_length(config, r));
 }
+
+/* ---- random draws and settings ---- */
 
 #define TABLE_SCALE 8192 /* NETEM_DIST_SCALE: one standard deviation in a distribution table */
 
@@ -490,10 +498,10 @@ static int apply_codel(struct gn_link_model *e, uint32_t size, gn_time ready, co
 {
 	e->entered = GN_MIN(GN_MAX(e->entered, ready), p->dequeued);
 	e->largest = GN_MAX(e->largest, size);
-	const struct gn_codel_packet packet = { .entered = e->entered,
-						.dequeued = p->dequeued,
-						.backlogged = is_backlogged(e, p),
-						.markable = e->shape.ecn && e->ecn_capable };
+	const struct codel_packet packet = { .entered = e->entered,
+					     .dequeued = p->dequeued,
+					     .backlogged = is_backlogged(e, p),
+					     .markable = e->shape.ecn && e->ecn_capable };
 
 	if (!codel_signals(&e->codel, &e->shape.queue, &packet))
 		return 0;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The link model decides whether a packet is lost, duplicated, corrupted or reordered, and when it departs.
- * The simulator and the userspace shaper share it. A packet first waits for its delay, then in a FIFO queue
- * for the rate or the trace, and finally for a slot. Except for traces, CoDel and changes of the rate, the
- * model follows net/sched/sch_netem.c of Linux 6.1 to 6.18, including the integer arithmetic.
+ * The simulator and the userspace shaper share it, so only one model must be kept faithful to netem, which
+ * defines what a link key means. A packet first waits for its delay, then in a FIFO queue for the rate or the
+ * trace, and finally for a slot. Except for traces, CoDel and changes of the rate, the model follows
+ * net/sched/sch_netem.c of Linux 6.1 to 6.18, including the integer arithmetic.
  *
  * - Correlation (get_crandom): each value is a weighted mix of 32 random bits and the previous value.
  * - Loss: random, Gilbert-Elliott or four-state; the state models start in the good state. Uncorrelated
@@ -25,19 +26,11 @@
 #ifndef GN_LINK_NETEM_H
 #define GN_LINK_NETEM_H
 
-#include <stdint.h>
-
 #include "config/shape.h"
 #include "util/rand.h"
 #include "util/time.h"
 
-/*
- * The CoDel queue discipline (RFC 8289), as a state machine that judges one packet at a time. The caller
- * presents the packets of a FIFO queue in order, each with the time at which it reaches the queue's head.
- * That time may be in the future.
- */
-
-/* A zeroed struct is an idle queue. The first five members are those of RFC 8289, section 5.2. */
+/* The state of CoDel, zero for an idle queue. The first five members are those of RFC 8289, section 5.2. */
 struct gn_codel {
 	gn_time first_above_time, drop_next;
 	uint32_t count, last_count;
@@ -46,19 +39,12 @@ struct gn_codel {
 	bool must_schedule;
 };
 
-struct gn_codel_packet {
-	gn_time entered, dequeued;
-	bool backlogged; /* the queue holds more than one full-size packet besides this one */
-	bool markable;	 /* as in Linux, the packet is marked and sent instead of being dropped */
-};
-
 /*
  * How a change of a link's rate moves the departures of its backlog. The link model fixes a departure time
  * when a packet arrives, and its caller holds the packet until then. A backlog is sent back to back, so at
- * another rate its departures keep their proportions. netem itself does not move them.
+ * another rate its departures keep their proportions. netem itself does not move them. A zeroed struct
+ * moves nothing.
  */
-
-/* A zeroed struct moves nothing. */
 struct gn_retiming {
 	gn_time from, until;	   /* the departures of the backlog are after @from, up to @until */
 	uint64_t old_bps, new_bps; /* @new_bps is 0 for no limit */
@@ -97,10 +83,8 @@ static inline gn_time gn_retime(const struct gn_retiming *m, gn_time t)
  *   burst of its own only if a whole slot fits between that burst and the next, and otherwise joins the next.
  *   The packets of a burst are admitted and sent in order of arrival, not of readiness.
  */
-
-/* The scheduled bursts in ascending order, from index @first to before @end. A zeroed struct has none. */
 struct gn_slots {
-	struct gn_burst *bursts;
+	struct gn_burst *bursts; /* ascending, from @first to before @end; a zeroed struct has none */
 	size_t first, end, cap;
 	gn_time latest_ready; /* only a packet that is ready before this time may overtake others */
 };

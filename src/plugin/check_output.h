@@ -13,11 +13,8 @@
 
 #include "gossipnet/protocol.h"
 
-/*
- * Check that a datagram that the protocol sends while handling @in has a valid destination and size.
- * @n_sent is the number of datagrams already sent for this input, which is limited too. Return: NULL, or a
- * description of the violation.
- */
+/* Check that a datagram that the protocol sends while handling @in has a valid destination and size. @n_sent
+ * is the number of datagrams already sent for this input, which is limited too. */
 static inline const char *gn_output_check_send(const struct gn_cluster *c, const struct gn_input *in,
 					       uint32_t to, const uint8_t *data, size_t size, uint32_t n_sent)
 {
@@ -34,8 +31,7 @@ static inline const char *gn_output_check_send(const struct gn_cluster *c, const
 	return NULL;
 }
 
-/* Check that a protocol may use the stream to the member @to. Return: NULL, or a description of the
- * violation. */
+/* Check that a protocol may use the stream to the member @to. */
 static inline const char *gn_output_check_stream(const struct gn_cluster *c, const struct gn_input *in,
 						 uint32_t to)
 {
@@ -46,11 +42,8 @@ static inline const char *gn_output_check_stream(const struct gn_cluster *c, con
 	return to < c->members ? NULL : "used a stream to a member that does not exist";
 }
 
-/*
- * Check a message that the protocol @p appends to a stream. @known says whether the sender knows the
- * message's event, and @n_sent is the number of messages already sent for this input. Return: NULL, or a
- * description of the violation.
- */
+/* Check a message that the protocol @p appends to a stream. @known says whether the sender knows the
+ * message's event, and @n_sent is the number of messages already sent for this input. */
 static inline const char *gn_output_check_message(const struct gn_protocol *p, const struct gn_cluster *c,
 						  const struct gn_input *in,
 						  const struct gn_stream_message *m, bool known,
@@ -70,7 +63,7 @@ static inline const char *gn_output_check_message(const struct gn_protocol *p, c
 }
 
 /* Check that the gossip @peer that a protocol reports through gn_output.call() is an existing member other
- * than the reporting one. Return: NULL, or a description of the violation. */
+ * than the reporting one. */
 static inline const char *gn_output_check_call(const struct gn_cluster *c, const struct gn_input *in,
 					       uint32_t peer)
 {
@@ -84,7 +77,7 @@ static inline const char *gn_output_check_call(const struct gn_cluster *c, const
 /*
  * Check the sender and hop count in a protocol's report @d that an event has arrived. The member that
  * publishes the event must report no sender and hop 0; any other must report another member and a positive
- * hop count. Return: NULL, or a description of the violation.
+ * hop count.
  */
 static inline const char *gn_output_check_origin(const struct gn_cluster *c, const struct gn_input *in,
 						 const struct gn_delivery *d)
@@ -102,8 +95,8 @@ static inline const char *gn_output_check_origin(const struct gn_cluster *c, con
 	return d->hop ? NULL : "delivered a received event with hop 0";
 }
 
-/* Check that a protocol's report @d of an arrived event has a valid event number, payload and sender, so
- * that the caller can use the numbers as array indices. Return: NULL, or a description of the violation. */
+/* Check that a protocol's report @d of an arrived event has a valid event number, payload and sender, so that
+ * the caller can use the numbers as array indices. */
 static inline const char *gn_output_check_deliver(const struct gn_cluster *c, const struct gn_input *in,
 						  const struct gn_delivery *d)
 {
@@ -114,11 +107,8 @@ static inline const char *gn_output_check_deliver(const struct gn_cluster *c, co
 	return gn_output_check_origin(c, in, d);
 }
 
-/*
- * Check a protocol's report @d of an arrived event against the history of the run. The event must have
- * been @published, and @d->first must be set exactly if the event was not already @known to this member.
- * Return: NULL, or a description of the violation.
- */
+/* Check a protocol's report @d of an arrived event against the history of the run. The event must have been
+ * @published, and @d->first must be set exactly if the event was not already @known to this member. */
 static inline const char *gn_output_check_first(const struct gn_delivery *d, bool published, bool known)
 {
 	if (!published)
@@ -130,11 +120,8 @@ static inline const char *gn_output_check_first(const struct gn_delivery *d, boo
 	return NULL;
 }
 
-/*
- * Check that a protocol's report @b about another member's state names an existing member, a valid state
- * and a valid reason. Only a protocol that tracks membership (@has_membership) may make such reports.
- * Return: NULL, or a description of the violation.
- */
+/* Check that a protocol's report @b about another member's state names an existing member, a valid state and
+ * a valid reason. Only a protocol that tracks membership (@has_membership) may make such reports. */
 static inline const char *gn_output_check_believe(const struct gn_cluster *c, const struct gn_input *in,
 						  bool has_membership, const struct gn_belief *b)
 {
@@ -149,19 +136,16 @@ static inline const char *gn_output_check_believe(const struct gn_cluster *c, co
 	return NULL;
 }
 
-/* Check that the member state that a protocol reports in @b differs from the @previous one, which is an
- * enum gn_state, or -1 if the member was unknown. Return: NULL, or a description of the violation. */
+/* Check that the member state that a protocol reports in @b differs from the @previous one, which is an enum
+ * gn_state, or -1 if the member was unknown. */
 static inline const char *gn_output_check_change(const struct gn_belief *b, int previous)
 {
 	return (int)b->state == previous ? "reported a membership change although the state is unchanged"
 					 : NULL;
 }
 
-/*
- * Check the value @returned by a protocol's step(). It must be 0, or -1 to reject a datagram; a step that
- * rejects must not have sent datagrams or delivered events (@n_outputs counts both). Return: NULL, or a
- * description of the violation.
- */
+/* Check the value @returned by a protocol's step(). It must be 0, or -1 to reject a datagram; a step that
+ * rejects must not have sent datagrams or delivered events (@n_outputs counts both). */
 static inline const char *gn_output_check_return(const struct gn_input *in, int returned, uint64_t n_outputs)
 {
 	if (!returned)
@@ -174,7 +158,7 @@ static inline const char *gn_output_check_return(const struct gn_input *in, int 
 }
 
 /* Check that a protocol's step() did not move its timer deadline into the past. @before and @after are the
- * deadlines before and after the step. Return: NULL, or a description of the violation. */
+ * deadlines before and after the step. */
 static inline const char *gn_output_check_deadline(const struct gn_input *in, uint64_t before, uint64_t after)
 {
 	/* A datagram may be processed while the timer is already overdue. A step that leaves such a past

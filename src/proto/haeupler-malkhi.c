@@ -221,7 +221,6 @@ static void log_call(const struct member *m, const struct gn_output *out, uint32
 		out->call(out->host, m->head->round, partner);
 }
 
-/* Send a control datagram to a random member. */
 static void send_to_random(const struct member *m, const struct gn_input *in, const struct gn_output *out,
 			   enum kind kind, uint32_t number)
 {

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The registry of the built-in gossip protocols. */
+/*
+ * The registry of the built-in gossip protocols, and what hosts may use of them beyond the plugin interface.
+ * Protocols perform no I/O, so live runs and the simulator execute the same object code, and comparing their
+ * results validates both.
+ */
 #ifndef GN_PROTO_PROTO_H
 #define GN_PROTO_PROTO_H
 
@@ -8,8 +12,7 @@
 /* Return the built-in protocol called @name, or NULL. */
 const struct gn_protocol *gn_protocol_find(const char *name);
 
-/* Return the @i-th built-in protocol, or NULL after the last; for listing the protocols in messages and in
- * the schema. */
+/* Return the @i-th built-in protocol, or NULL after the last. */
 const struct gn_protocol *gn_protocol_at(size_t i);
 
 /* The sizes, in bytes, of the datagrams that the protocols push, pull and push-pull send when a run has

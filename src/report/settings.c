@@ -5,7 +5,6 @@
 
 #include "report/format.h"
 #include "store/reader.h"
-#include "util/text.h"
 
 enum { LISTED = 3, VALUE_COLUMNS = 40 };
 

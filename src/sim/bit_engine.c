@@ -1,26 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Fast engine for large round-based runs of push, pull and push-pull with a single event, no loss, and
- * only the coverage curve recorded. A member then reduces to one bit and a datagram to its size (see
- * gn_calls_are_plain()), so the protocol code is not run. The result equals that of round_engine.c
+ * Fast engine for large round-based runs of push, pull and push-pull with a single event, no loss or
+ * duplication, and only the coverage curve recorded. A member then reduces to one bit and a datagram to its
+ * size (see gn_calls_are_plain()), so the protocol code is not run. The result equals that of round_engine.c
  * exactly, including the step count; tests/unit/sim/sim_test.c checks this.
  */
 #include <endian.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "proto/proto.h"
 #include "sim/simulation.h"
-
-/*
- * The parallel first pass over a gossip round in this engine. Several threads draw the peers of all members
- * and count the requests. The engine then processes only the requests that can spread the event. That is
- * about one in ten; in the others, both members knew the event or neither did.
- */
-
-struct gn_survey;
 
 #define THREADS_MAX 4	  /* each thread needs one byte per member */
 #define PER_THREAD  32768 /* minimum number of members per thread */
@@ -31,18 +22,23 @@ struct gn_survey;
 /* Each thread has one byte per member, so that a call costs a single memory access. */
 #define KNOWS 1
 #define CALL  4		   /* one received call */
-#define CARRY (256 / CALL) /* calls at which the byte overflows into gn_survey.carried */
+#define CARRY (256 / CALL) /* calls at which the byte overflows into survey.carried */
 
 _Static_assert((CARRY - 1) * THREADS_MAX <= UINT8_MAX, "the sum of the threads' counts must fit in a byte");
 
 /* A worker thread and its counts for the current round. */
 struct worker {
-	struct gn_survey *survey;
+	struct survey *survey;
 	uint8_t *received;   /* per member */
 	uint64_t callers[2]; /* indexed by whether the caller was informed */
 };
 
-struct gn_survey {
+/*
+ * The parallel first pass over a gossip round in this engine. Several threads draw the peers of all members
+ * and count the requests. The engine then processes only the requests that can spread the event. That is
+ * about one in ten; in the others, both members knew the event or neither did.
+ */
+struct survey {
 	struct gn_simulation *s;
 	const struct gn_plain_calls *calls;
 	const uint64_t *knew;
@@ -55,15 +51,23 @@ struct gn_survey {
 	struct worker workers[THREADS_MAX];
 };
 
-static struct gn_survey *survey_free(struct gn_survey *v);
+static struct survey *survey_free(struct survey *v)
+{
+	for (unsigned i = 0; i < v->n; i++)
+		free(v->workers[i].received);
+	free(v->carried);
+	free(v->busy);
+	free(v);
+	return NULL;
+}
 
 /* Create a survey, the multithreaded pass that draws and counts the gossip requests of each round. @calls
  * gives the datagram sizes. @s and @calls must outlive the survey. Return: NULL if out of memory. */
-static struct gn_survey *survey_new(struct gn_simulation *s, const struct gn_plain_calls *calls)
+static struct survey *survey_new(struct gn_simulation *s, const struct gn_plain_calls *calls)
 {
 	const uint32_t members = s->cluster.members;
 	const unsigned threads = GN_MIN(s->o->threads, members / PER_THREAD);
-	struct gn_survey *v = gn_alloc(1, sizeof(*v));
+	struct survey *v = gn_alloc(1, sizeof(*v));
 
 	v->s = s;
 	v->calls = calls;
@@ -79,16 +83,6 @@ static struct gn_survey *survey_new(struct gn_simulation *s, const struct gn_pla
 		allocated = v->workers[i].received != NULL;
 	}
 	return allocated ? v : survey_free(v);
-}
-
-static struct gn_survey *survey_free(struct gn_survey *v)
-{
-	for (unsigned i = 0; i < v->n; i++)
-		free(v->workers[i].received);
-	free(v->carried);
-	free(v->busy);
-	free(v);
-	return NULL;
 }
 
 /* ---- per thread; the two inner loops are not inlined, so that their variables stay in registers ---- */
@@ -147,7 +141,7 @@ static __attribute__((noinline)) uint64_t visit(const struct worker *me, uint64_
 
 static void survey_group(struct worker *me, uint32_t group)
 {
-	const struct gn_survey *v = me->survey;
+	const struct survey *v = me->survey;
 	const struct gn_simulation *s = v->s;
 	const uint32_t first = group * GROUP, n = GN_MIN((uint32_t)GROUP, s->cluster.members - first);
 	const uint64_t knows = v->knew[group];
@@ -188,7 +182,7 @@ static void begin_round(const struct worker *me)
 static void *run_worker(void *context)
 {
 	struct worker *worker = context;
-	struct gn_survey *v = worker->survey;
+	struct survey *v = worker->survey;
 	/* a local copy avoids false sharing */
 	struct worker me = { .survey = v, .received = worker->received };
 
@@ -203,7 +197,7 @@ static void *run_worker(void *context)
 /* ---- combining the threads' counts ---- */
 
 /* Return the number of gossip requests that @member received in the last round. */
-static uint32_t survey_received(const struct gn_survey *v, uint32_t member)
+static uint32_t survey_received(const struct survey *v, uint32_t member)
 {
 	uint32_t calls = v->carried[member];
 
@@ -212,7 +206,7 @@ static uint32_t survey_received(const struct gn_survey *v, uint32_t member)
 	return calls;
 }
 
-static uint32_t max_with_carried(const struct gn_survey *v)
+static uint32_t max_with_carried(const struct survey *v)
 {
 	uint32_t most = 0;
 
@@ -222,7 +216,7 @@ static uint32_t max_with_carried(const struct gn_survey *v)
 	return most;
 }
 
-static void clear_carried(struct gn_survey *v)
+static void clear_carried(struct survey *v)
 {
 	for (uint32_t m = 0; m < v->s->cluster.members; m++)
 		if (v->carried[m])
@@ -232,7 +226,7 @@ static void clear_carried(struct gn_survey *v)
 
 /* Return the largest number of calls that a member received. Works in groups so that the compiler
  * vectorizes it. */
-static uint32_t max_received(const struct gn_survey *v)
+static uint32_t max_received(const struct survey *v)
 {
 	uint32_t result = v->has_carried ? max_with_carried(v) : 0;
 	uint8_t most[GROUP] = { 0 };
@@ -272,7 +266,7 @@ static void count_calls(struct gn_simulation *s, uint64_t members, size_t size)
  * random generators of those members are rewound, so the caller gets the same peers when it draws them
  * again.
  */
-static const uint64_t *survey_round(struct gn_survey *v, const uint64_t *knew)
+static const uint64_t *survey_round(struct survey *v, const uint64_t *knew)
 {
 	struct gn_simulation *s = v->s;
 	pthread_t threads[THREADS_MAX];
@@ -299,6 +293,8 @@ static const uint64_t *survey_round(struct gn_survey *v, const uint64_t *knew)
 	return v->busy;
 }
 
+/* ---- the engine ---- */
+
 /* Smaller runs are fast anyway, and they should exercise the real protocol code. */
 #define MEMBERS_MIN 32768
 #define FANOUT_MAX  16
@@ -310,7 +306,7 @@ struct members {
 
 struct bits {
 	struct gn_plain_calls calls;
-	struct gn_survey *survey;
+	struct survey *survey;
 	/* One entry per effective call in the current block. @called: uninformed members called by an
 	 * informed one. @asking: uninformed members that call an informed one. */
 	struct members called, asking;

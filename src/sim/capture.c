@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "proto/core/format.h"
-#include "util/ip.h"
 #include "util/log.h"
 
 enum { ETHERNET = GN_SIM_ETHERNET_BYTES, IPV4 = GN_SIM_IP_BYTES, UDP = GN_SIM_UDP_BYTES, ICMP = 8 };

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Coverage curves (informed members over time): selects the arrivals to keep as points, and interpolates
  * between the points. */
-#include <stdlib.h>
-
 #include "sim/simulation.h"
 
 enum { EDGE = 256, SPREAD = 1000 }; /* points kept at each end; approximate number in between */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/faults.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "sim/beliefs.h"
@@ -9,14 +8,11 @@
 #include "store/fault_log.h"
 #include "store/membership/last_fault.h"
 #include "store/no_effect.h"
-#include "topo/schedule/active_faults.h"
 #include "topo/schedule/selectors.h"
-#include "util/alloc.h"
 
-/* Resolves the selectors of the schedule before a simulation starts. Only the schedule stops or pauses a
- * simulated node, so each choice is known in advance. */
-
-struct gn_sim_schedule {
+/* The schedule with its selectors resolved. Only the schedule stops or pauses a simulated node, so each
+ * choice is known before the simulation starts. */
+struct schedule {
 	/* The actions in the order of execution. A stand-in with .chooses and .choice precedes the actions of
 	 * each entry with selectors; there are no other stand-ins. */
 	const struct gn_action *actions;
@@ -31,7 +27,7 @@ struct gn_sim_schedule {
 
 struct resolver {
 	const struct gn_topology *t;
-	struct gn_sim_schedule *s;
+	struct schedule *s;
 	struct gn_active_faults *active;
 	uint32_t next_fault;
 	const struct gn_action **later; /* actions of earlier choices that are not due yet, the last first */
@@ -41,7 +37,7 @@ struct resolver {
 /* Append an action to the result, and follow its effect on the nodes and links. */
 static void emit(struct resolver *r, const struct gn_action *a)
 {
-	struct gn_sim_schedule *s = r->s;
+	struct schedule *s = r->s;
 	const char *note;
 
 	*GN_APPEND(s->resolved, s->n, s->cap) = *a;
@@ -73,7 +69,7 @@ static void defer(struct resolver *r, const struct gn_action *a)
 static int choose(struct resolver *r, const struct gn_action *stand_in, struct gn_err *err)
 {
 	const struct gn_node_view view = { .active = r->active };
-	struct gn_sim_schedule *s = r->s;
+	struct schedule *s = r->s;
 	struct gn_action trigger = *stand_in;
 	struct gn_actions *planned = GN_APPEND(s->planned, s->n_planned, s->cap_planned);
 	uint32_t due = 0;
@@ -96,7 +92,7 @@ static int choose(struct resolver *r, const struct gn_action *stand_in, struct g
 
 /* Fill the zeroed @ret, which must be released even after a failure. Return: 0, or -EINVAL if the chosen
  * nodes do not suit their entry. */
-static int sim_schedule_init(struct gn_sim_schedule *ret, const struct gn_topology *t, struct gn_err *err)
+static int schedule_init(struct schedule *ret, const struct gn_topology *t, struct gn_err *err)
 {
 	struct resolver r = { .t = t, .s = ret, .next_fault = t->n_actions };
 	uint32_t plain = 0;
@@ -126,7 +122,7 @@ static int sim_schedule_init(struct gn_sim_schedule *ret, const struct gn_topolo
 	return e;
 }
 
-static void sim_schedule_done(struct gn_sim_schedule *s)
+static void schedule_done(struct schedule *s)
 {
 	for (size_t i = 0; i < s->n_planned; i++)
 		gn_actions_done(&s->planned[i]);
@@ -160,11 +156,29 @@ struct gn_sim_faults {
 	uint32_t living; /* counted members that are not gone */
 	struct gn_active_faults *in_force;
 	struct gn_last_fault last_fault;
-	struct gn_sim_schedule schedule;
+	struct schedule schedule;
 	struct gn_fault_log *log; /* NULL without a store */
 	struct gn_no_effect_log futile;
 	uint32_t n_executed; /* actions */
 };
+
+/* Record in run.db that @a is executed now, on @node or, for GN_NONE, on the network. @note is why the action
+ * had no effect, "" if it had one, or NULL if the simulator does not model it. */
+static void write_action(struct gn_simulation *s, const struct gn_action *a, uint32_t node, const char *note)
+{
+	char name[GN_NODE_NAME_MAX + 1];
+	GN_CLEANUP(gn_free_p) char *detail = NULL;
+
+	if (!s->o->store || s->failed)
+		return;
+	const char *lead = !note ? "no effect in virtual time" : *note ? "no effect: " : "";
+
+	detail = gn_format("%s%s%s%s%s%s", a->detail, *a->detail && *lead ? "; " : "", lead, note ? note : "",
+			   a->choice && (*a->detail || *lead) ? "; " : "", a->choice ? "by selector" : "");
+	gn_store_action(s->o->store, (int64_t)s->in.now, gn_action_name(a->what),
+			node == GN_NONE ? a->target : gn_node_name(s->t, node, name), detail,
+			*lead ? GN_ACTION_HAD_NO_EFFECT : GN_ACTION_APPLIED);
+}
 
 /* ---- informed members ---- */
 
@@ -459,7 +473,7 @@ static int act_on_network(struct gn_simulation *s, const struct gn_action *a)
 
 	if (r)
 		return gn_fail(s->err, r, "%s", note);
-	gn_sim_write_action(s, a, GN_NONE, note);
+	write_action(s, a, GN_NONE, note);
 	if (futile)
 		log_no_effect(s, a, GN_NONE, futile, true);
 	else
@@ -565,7 +579,7 @@ static void act_on_nodes(struct gn_simulation *s, const struct gn_action *a, uin
 		const enum gn_node_change change =
 			gn_active_faults_apply_node(s->faults->in_force, a, i, &note);
 
-		gn_sim_write_action(s, a, a->targets[i], is_modeled(s, a) ? note : NULL);
+		write_action(s, a, a->targets[i], is_modeled(s, a) ? note : NULL);
 		reasons[i] = why_futile(s, a, note);
 		if (!*reasons[i]) {
 			hit[(*n_hit)++] = a->targets[i];
@@ -666,7 +680,7 @@ int gn_sim_faults_init(struct gn_simulation *s)
 	f->futile = (struct gn_no_effect_log){ .t = s->t, .store = s->o->store };
 	if (s->o->store)
 		f->log = gn_fault_log_new(s->t, f->in_force, s->o->store);
-	const int r = sim_schedule_init(&f->schedule, s->t, s->err);
+	const int r = schedule_init(&f->schedule, s->t, s->err);
 
 	for (uint32_t i = 0; r == 0 && i < f->schedule.n; i++)
 		gn_sim_events_schedule_action(s, time_of(s, i), i);
@@ -687,7 +701,7 @@ void gn_sim_faults_done(struct gn_simulation *s)
 	gn_fault_log_free(f->log);
 	gn_last_fault_done(&f->last_fault);
 	gn_no_effect_done(&f->futile);
-	sim_schedule_done(&f->schedule);
+	schedule_done(&f->schedule);
 	gn_active_faults_free(f->in_force);
 	free(f);
 	s->faults = NULL;

@@ -11,8 +11,7 @@
 
 #include "sim/event_engine.h"
 
-/* Set up fault injection (s->faults) and queue every entry of the topology's fault schedule. Return: 0 or
- * -ENOMEM. */
+/* Set up s->faults and queue every entry of the schedule. Return: 0 or -Exxx. */
 int gn_sim_faults_init(struct gn_simulation *s);
 void gn_sim_faults_done(struct gn_simulation *s);
 

@@ -2,9 +2,6 @@
 #include "sim/fragments.h"
 
 #include <search.h>
-#include <stdlib.h>
-
-#include "util/util.h"
 
 /* The defaults of the sysctls with the same names in net.ipv4 and net.ipv4.route. */
 #define IPFRAG_TIME	(30 * GN_SEC)

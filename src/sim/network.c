@@ -3,9 +3,7 @@
 
 #include <linux/if_ether.h>
 
-#include "link/netem.h"
 #include "sim/capture.h"
-#include "topo/ethernet.h"
 
 /* Index of the simulator's netem random stream; the links of a live network use the other indices. */
 #define RANDOM_INDEX UINT64_MAX

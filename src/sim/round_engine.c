@@ -6,7 +6,6 @@
  * That is harmless, because members forward only what they learned earlier. The queue thus never holds
  * more than one block's datagrams and stays in the cache.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "sim/simulation.h"
@@ -202,6 +201,13 @@ static void change_deadline(struct gn_simulation *s, uint64_t before, uint64_t a
 
 /* ---- inputs ---- */
 
+/* Count the datagrams of the current step, which must not be a reply, toward largest_fan_out. */
+static inline void count_fan_out(struct gn_simulation *s)
+{
+	if (gn_sim_step_sent(s) > s->result->largest_fan_out)
+		s->result->largest_fan_out = (uint32_t)gn_sim_step_sent(s);
+}
+
 /* Copy the member's tag to its mark after a step. GN_TAG_FRESH from an earlier instant has expired, even
  * if the member has not updated its tag yet. */
 static inline void update_tag(struct gn_simulation *s, uint32_t member, const uint8_t *head)
@@ -382,7 +388,7 @@ static void run_timer(struct gn_simulation *s, uint32_t member)
 	s->in.self = member;
 	gn_sim_check_return(s, gn_sim_step(s, head, gn_sim_body(s, member), &deadline));
 	gn_sim_check_sent(s);
-	gn_sim_count_fan_out(s);
+	count_fan_out(s);
 	r->had_timer = member + 1;
 	if (deadline != r->next_time || r->marks[member] & IRREGULAR)
 		change_deadline(s, s->in.now, deadline);
@@ -481,7 +487,7 @@ static void feed(struct gn_simulation *s)
 	gn_sim_check_return(s,
 			    gn_sim_step(s, gn_sim_head(s, s->in.self), gn_sim_body(s, s->in.self), &after));
 	gn_sim_check_sent(s);
-	gn_sim_count_fan_out(s);
+	count_fan_out(s);
 	if (s->counters && s->in.type == GN_START)
 		s->counters[s->in.self].phase_ns = after;
 	if (after != before)

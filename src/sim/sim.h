@@ -12,7 +12,6 @@
 #include "store/judgment.h"
 #include "store/membership/beliefs.h"
 #include "store/messages.h"
-#include "store/store.h"
 #include "topo/topology.h"
 
 struct gn_sim_progress {

@@ -3,17 +3,13 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "plugin/isolate.h"
 #include "proto/proto.h"
 #include "report/grades.h"
 #include "sim/sim.h"
 #include "store/cache.h"
-#include "store/capture/capture.h"
-#include "store/directory.h"
 #include "topo/load/inputs.h"
 #include "topo/load/load.h"
 #include "topo/load/warnings.h"

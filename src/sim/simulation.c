@@ -3,13 +3,10 @@
  * result. */
 #include "sim/simulation.h"
 
-#include <math.h>
 #include <sched.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 
 #include "sim/beliefs.h"
-#include "sim/faults.h"
 #include "sim/streams.h"
 
 #define TICK_EVERY (200 * GN_MSEC)

@@ -14,7 +14,6 @@
 
 #include "plugin/check_output.h"
 #include "sim/sim.h"
-#include "util/rand.h"
 
 #define GN_LIKELY(x)   __builtin_expect(!!(x), 1)
 #define GN_UNLIKELY(x) __builtin_expect(!!(x), 0)
@@ -67,11 +66,7 @@ struct gn_sim_engine {
 
 extern const struct gn_sim_engine gn_sim_rounds, gn_sim_bits, gn_sim_events;
 
-/*
- * Return true if the fast engine that keeps only one bit per member can simulate this run: a large
- * cluster, one event, no loss or duplication, and a simple push or pull protocol. The run must already be
- * known to use synchronous rounds without delay.
- */
+/* Return true if bit_engine.c can simulate this run, which must use synchronous rounds without delay. */
 bool gn_sim_bits_suffice(const struct gn_simulation *s);
 
 struct gn_simulation {
@@ -209,11 +204,8 @@ static inline uint64_t gn_sim_step_sent(const struct gn_simulation *s)
 	return s->sent - s->sent_before;
 }
 
-/*
- * Check the destination and size of a datagram that the protocol sends, and the limit on datagrams per
- * step, as gn_output_check_send() does. Return: true after counting the datagram as sent; false after
- * recording a violation, which stops the run.
- */
+/* Check a datagram like gn_output_check_send(). Return: true after counting it as sent; false after recording
+ * a violation, which stops the run. */
 static inline bool gn_sim_may_send(struct gn_simulation *s, uint32_t to, const uint8_t *data, size_t size)
 {
 	if (GN_UNLIKELY(to >= s->cluster.members || to == s->in.self || size - 1 >= GN_DATAGRAM_MAX ||
@@ -262,17 +254,6 @@ static inline void gn_sim_check_return(struct gn_simulation *s, int returned)
 
 /* ---- protocol output ---- */
 
-/*
- * Update the result's largest_fan_out, the most datagrams that one member sent in a round, with the
- * datagrams of the current step. Call this only with `clock: rounds`, and not for steps that reply to a
- * datagram.
- */
-static inline void gn_sim_count_fan_out(struct gn_simulation *s)
-{
-	if (gn_sim_step_sent(s) > s->result->largest_fan_out)
-		s->result->largest_fan_out = (uint32_t)gn_sim_step_sent(s);
-}
-
 /* Return the shaping of the path from the current member to the member @to on an ideal network. */
 static inline const struct gn_pair_shape *gn_sim_pair(const struct gn_simulation *s, uint32_t to)
 {
@@ -286,14 +267,11 @@ static inline const struct gn_pair_shape *gn_sim_pair(const struct gn_simulation
  * links). Return: the number of copies that arrive, 0, 1 or 2. */
 unsigned gn_sim_copies(struct gn_simulation *s, uint32_t to);
 
-/* Record that an event has arrived at the current member. This is the simulator's gn_output.deliver
- * callback; @host is the struct gn_simulation. */
+/* The gn_output.deliver callback; @host is the struct gn_simulation. */
 void gn_sim_deliver(void *host, const struct gn_delivery *d);
-/* Add a gossip request to the run's total. This is the gn_output.call callback for runs without per-member
- * counters. */
+/* The gn_output.call callback for runs without per-member counters. */
 void gn_sim_count_call(void *host, uint32_t round, uint32_t partner);
-/* Count a gossip request for the current member, and write it to run.db if the topology logs calls. This
- * is the gn_output.call callback for runs with per-member counters. */
+/* The gn_output.call callback for runs with per-member counters, which may also log calls in run.db. */
 void gn_sim_log_call(void *host, uint32_t round, uint32_t partner);
 
 /* Set the callbacks for streams in s->output to functions that report a violation. A run with streams
@@ -306,14 +284,10 @@ void gn_sim_publish(struct gn_simulation *s, uint32_t event);
 /* Pass GN_START to all members at time 0. */
 void gn_sim_start(struct gn_simulation *s);
 
-/* ---- records of run.db, if there is one: output.c ---- */
+/* ---- records of run.db, if there is one: output.c and totals.c ---- */
 
 /* Record in run.db that @event is not published because the node that should publish it is dead. */
 void gn_sim_write_unpublished(struct gn_simulation *s, uint32_t event);
-
-/* Record in run.db that the fault schedule entry @a is executed at the current simulated time. @node is
- * the affected node, or GN_NONE for an action on the network. @note is additional detail, or "". */
-void gn_sim_write_action(struct gn_simulation *s, const struct gn_action *a, uint32_t node, const char *note);
 
 /* At the end of the run, write the totals to the table meta and the members' counters to node_stat. */
 void gn_sim_write_totals(struct gn_simulation *s);

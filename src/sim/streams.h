@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Streams in a simulation (struct gn_stream_message), as TCP connections whose packets cross the simulated
- * network. The subsection "Streams" of gossipnet(1) describes the model. Only a run with gn_cluster.streams
- * uses this module, and it always runs on event_engine.c. Internal to src/sim.
+ * network. The subsection "Streams" of gossipnet-environment(7) describes the model. Only a run with
+ * gn_cluster.streams uses this module, and it always runs on event_engine.c. Internal to src/sim.
+ *
+ * Segments pass through the same queues and faults as datagrams. Consecutive segments travel as one train,
+ * because an event per packet would be too slow for the gigabytes of traffic that one large message causes.
  */
 #ifndef GN_SIM_STREAMS_H
 #define GN_SIM_STREAMS_H

@@ -25,14 +25,13 @@ enum {
 	GN_TCP_SACK_BLOCKS = 3,
 };
 
+#define GN_TCP_INITIAL_WINDOW 10 /* RFC 6928 */
+
 /*
  * The congestion window of a simulated TCP connection: Reno (RFC 5681), or CUBIC (RFC 9438) with HyStart (Ha
  * and Rhee, Computer Networks 55(9), 2011), with the constants of Linux. Windows count segments. The
  * arithmetic is in integers, so that results do not depend on the machine.
  */
-
-#define GN_TCP_INITIAL_WINDOW 10 /* RFC 6928 */
-
 struct gn_congestion {
 	uint32_t window, threshold;
 	uint32_t credit; /* acknowledged segments that have not yet increased the window */
@@ -55,18 +54,6 @@ struct gn_congestion {
 	} hystart;
 };
 
-/* A train of acknowledgments, the last of which arrives at @now. */
-struct gn_ack_sample {
-	gn_time now;
-	gn_dur spread;		/* time since the first of them would have arrived */
-	gn_dur rtt;		/* of the first of them */
-	uint32_t acks;		/* packets in the train */
-	uint32_t delivered;	/* segments that they acknowledge for the first time */
-	uint32_t unacked, next; /* SND.UNA and SND.NXT */
-};
-
-/* The segments that a TCP sender has not seen acknowledged, and their loss detection by RACK (RFC 8985). */
-
 /* The segments from @first to @end - 1. */
 struct gn_segment_range {
 	uint32_t first, end;
@@ -81,7 +68,7 @@ struct gn_span {
 	bool is_lost, is_repeated;
 };
 
-/* Zeroed memory is an empty scoreboard. */
+/* The unacknowledged segments, and their loss detection by RACK (RFC 8985). A zeroed struct is empty. */
 struct gn_scoreboard {
 	struct gn_span *first, *last; /* ascending */
 	uint32_t in_flight, lost;     /* segments in the spans, without and with @is_lost */
@@ -93,18 +80,15 @@ struct gn_scoreboard {
 	bool has_seen_reordering;
 };
 
-/* Free a list of spans. */
 void gn_spans_free(struct gn_span **list, struct gn_pool *pool);
+
+#define GN_TCP_FIRST_WINDOW 65160 /* bytes that the SYN-ACK announces */
 
 /*
  * The window that the receiver announces. As in Linux, the receive buffer grows with the amount that the
  * process reads per round trip (dynamic right-sizing; Fisk and Feng, LACSI 2001). That lags behind slow
- * start, so the window limits a new connection for one or two round trips.
+ * start, so the window limits a new connection for one or two round trips. Offsets and sizes are in bytes.
  */
-
-#define GN_TCP_FIRST_WINDOW 65160 /* bytes that the SYN-ACK announces */
-
-/* Offsets and sizes are in bytes. */
 struct gn_receive_window {
 	uint64_t end;		 /* the announced offset, which never decreases */
 	uint64_t received, read; /* offsets up to which the stream has arrived, and has been read */
@@ -113,15 +97,6 @@ struct gn_receive_window {
 	uint32_t buffer;    /* what the receive buffer can hold */
 	uint32_t threshold; /* the part of it that may be announced; rcv_ssthresh */
 	uint32_t per_rtt;   /* the most that was read in a round trip */
-};
-
-struct gn_receive_state {
-	gn_time now;
-	gn_dur rtt;
-	uint64_t received; /* the offset up to which the stream has arrived */
-	uint64_t early;	   /* how far beyond that the latest segment ends */
-	uint32_t bytes;	   /* of the train that has just arrived */
-	bool ends_message; /* the unread bytes complete a message */
 };
 
 /* The contents of an acknowledgment. */

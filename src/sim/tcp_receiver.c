@@ -3,13 +3,21 @@
 #include <string.h>
 
 #include "sim/tcp.h"
-#include "util/util.h"
 
 /* The default and the maximum of tcp_rmem, without the kernel's overhead for full-size frames. */
 #define BUFFER_FIRST (UINT64_C(131072) * 164 / 256)
 #define BUFFER_MAX   ((UINT64_C(32) << 20) * 164 / 256)
 #define FIRST_FLIGHT 14480	/* the initial congestion window */
 #define READ_BATCH   (16 << 10) /* the gossip process wakes up for this much of a payload */
+
+struct receive_state {
+	gn_time now;
+	gn_dur rtt;
+	uint64_t received; /* the offset up to which the stream has arrived */
+	uint64_t early;	   /* how far beyond that the latest segment ends */
+	uint32_t bytes;	   /* of the train that has just arrived */
+	bool ends_message; /* the unread bytes complete a message */
+};
 
 static struct gn_receive_window receive_window_new(gn_time now)
 {
@@ -27,7 +35,7 @@ static void grow_buffer(struct gn_receive_window *w, uint64_t bytes)
 
 /* Once per round trip, make room for twice what was read, and for further growth at the same pace. Bytes that
  * are waiting to be read count against the process. */
-static void measure(struct gn_receive_window *w, const struct gn_receive_state *s)
+static void measure(struct gn_receive_window *w, const struct receive_state *s)
 {
 	const uint64_t read = w->read - w->measured,
 		       waiting = GN_MIN(w->received - w->read, (uint64_t)READ_BATCH);
@@ -45,7 +53,7 @@ static void measure(struct gn_receive_window *w, const struct gn_receive_state *
 }
 
 /* Move the window after bytes have arrived for a process that is not paused. */
-static void receive_window_update(struct gn_receive_window *w, const struct gn_receive_state *s)
+static void receive_window_update(struct gn_receive_window *w, const struct receive_state *s)
 {
 	const uint64_t threshold = w->threshold + 2 * (uint64_t)s->bytes;
 
@@ -168,11 +176,11 @@ static void update_window(const struct gn_sim_streams *all, struct gn_connection
 			  struct gn_segment_range got, gn_dur rtt)
 {
 	struct gn_tcp_receiver *r = &c->receiver;
-	struct gn_receive_state now = { .now = all->s->in.now,
-					.rtt = rtt,
-					.received = r->read_bytes,
-					.early = (uint64_t)(GN_MAX(got.end, r->next) - r->next) * c->mss,
-					.bytes = (got.end - got.first) * c->mss };
+	struct receive_state now = { .now = all->s->in.now,
+				     .rtt = rtt,
+				     .received = r->read_bytes,
+				     .early = (uint64_t)(GN_MAX(got.end, r->next) - r->next) * c->mss,
+				     .bytes = (got.end - got.first) * c->mss };
 	uint32_t segments = r->next - r->read;
 
 	for (const struct gn_queued_message *m = c->first; m && segments >= segments_of(c, m); m = m->next) {

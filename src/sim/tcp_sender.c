@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The sending end of a simulated TCP connection, with the defaults of Linux. It includes the congestion
- * control and the loss detection.
- */
+/* The sending end of a simulated TCP connection, with the defaults of Linux. It includes the congestion
+ * control and the loss detection. */
 #include "sim/tcp.h"
-#include "util/util.h"
 
 enum { BETA = 717, BETA_SCALE = 1024 }; /* CUBIC's multiplicative decrease */
 /* 1 / C, in cubic milliseconds per segment. */
@@ -16,6 +13,16 @@ enum { HYSTART_WINDOW_MIN = 16, HYSTART_SAMPLES = 8 };
 #define HYSTART_DELAY_MIN (4 * GN_MSEC)
 #define HYSTART_DELAY_MAX (16 * GN_MSEC)
 
+/* A train of acknowledgments, the last of which arrives at @now. */
+struct ack_sample {
+	gn_time now;
+	gn_dur spread;		/* time since the first of them would have arrived */
+	gn_dur rtt;		/* of the first of them */
+	uint32_t acks;		/* packets in the train */
+	uint32_t delivered;	/* segments that they acknowledge for the first time */
+	uint32_t unacked, next; /* SND.UNA and SND.NXT */
+};
+
 static void congestion_init(struct gn_congestion *c, bool is_cubic)
 {
 	*c = (struct gn_congestion){ .window = GN_TCP_INITIAL_WINDOW,
@@ -26,7 +33,7 @@ static void congestion_init(struct gn_congestion *c, bool is_cubic)
 /* ---- HyStart ---- */
 
 /* Return true if closely spaced acknowledgments have filled half of the round trip. */
-static bool is_pipe_full(struct gn_hystart *h, gn_dur min_rtt, const struct gn_ack_sample *a)
+static bool is_pipe_full(struct gn_hystart *h, gn_dur min_rtt, const struct ack_sample *a)
 {
 	if (a->now - a->spread > h->last_ack + HYSTART_ACK_GAP || a->spread > a->acks * HYSTART_ACK_GAP)
 		return false;
@@ -35,7 +42,7 @@ static bool is_pipe_full(struct gn_hystart *h, gn_dur min_rtt, const struct gn_a
 }
 
 /* Return true if even the fastest round trip of this round shows a queue. */
-static bool is_queue_growing(struct gn_hystart *h, gn_dur min_rtt, const struct gn_ack_sample *a)
+static bool is_queue_growing(struct gn_hystart *h, gn_dur min_rtt, const struct ack_sample *a)
 {
 	h->round_rtt = GN_MIN(h->round_rtt, a->rtt);
 	h->samples += a->acks;
@@ -44,7 +51,7 @@ static bool is_queue_growing(struct gn_hystart *h, gn_dur min_rtt, const struct 
 }
 
 /* Track the round-trip time, and let HyStart end slow start. Call this for every sample. */
-static void congestion_observe(struct gn_congestion *c, const struct gn_ack_sample *a)
+static void congestion_observe(struct gn_congestion *c, const struct ack_sample *a)
 {
 	struct gn_hystart *h = &c->hystart;
 
@@ -109,7 +116,7 @@ static uint32_t cubic_cost(struct gn_cubic *u, uint32_t window, gn_time now, gn_
 /* ---- both algorithms ---- */
 
 /* Increase the window. Call this outside of fast recovery, if the window has limited the sender. */
-static void congestion_grow(struct gn_congestion *c, const struct gn_ack_sample *a)
+static void congestion_grow(struct gn_congestion *c, const struct ack_sample *a)
 {
 	const uint32_t slow = c->window < c->threshold ? GN_MIN(a->delivered, c->threshold - c->window) : 0;
 
@@ -166,6 +173,8 @@ static void congestion_restart(struct gn_congestion *c, gn_time now, gn_dur idle
 	for (; idle > rto && c->window > GN_TCP_INITIAL_WINDOW; idle -= rto)
 		c->window = GN_MAX(c->window / 2, (uint32_t)GN_TCP_INITIAL_WINDOW);
 }
+
+/* ---- the scoreboard ---- */
 
 static uint32_t *counter_of(struct gn_scoreboard *b, const struct gn_span *span)
 {
@@ -614,12 +623,12 @@ static void measure_rtt(struct gn_tcp_sender *x, gn_dur rtt, uint32_t acks)
 }
 
 /* Apply @p to the scoreboard and to the estimates of the round-trip time. */
-static struct gn_ack_sample read_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
+static struct ack_sample read_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 {
 	struct gn_tcp_sender *x = &p->connection->sender;
 	struct gn_scoreboard *b = &x->scoreboard;
 	const uint32_t before = b->in_flight + b->lost;
-	struct gn_ack_sample a = { .now = now_of(all), .spread = p->ack.spread, .acks = p->train.count };
+	struct ack_sample a = { .now = now_of(all), .spread = p->ack.spread, .acks = p->train.count };
 
 	scoreboard_acknowledge(b, &all->pool, (struct gn_segment_range){ 0, p->ack.next }, p->stamp, a.now);
 	for (int i = GN_TCP_SACK_BLOCKS - 1; i >= 0; i--)
@@ -642,7 +651,7 @@ static void on_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 	struct gn_connection *c = p->connection;
 	struct gn_tcp_sender *x = &c->sender;
 	const bool has_advanced = p->ack.next > x->unacked;
-	const struct gn_ack_sample a = read_ack(all, p);
+	const struct ack_sample a = read_ack(all, p);
 
 	x->last_ack = p->ack.number;
 	if (x->next == x->unacked || has_advanced)

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/wheel.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-#include "util/alloc.h"
 
 enum { LEVEL_BITS = 6, CHUNK = 64, CHUNKS_AT_ONCE = 64 };
 /* Maximum number of entries sorted at once, which fit in the cache, and maximum size of a bucket for

@@ -13,9 +13,6 @@
 #ifndef GN_SIM_WHEEL_H
 #define GN_SIM_WHEEL_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
 #include "util/arena.h"
 #include "util/time.h"
 
@@ -53,16 +50,13 @@ struct gn_wheel {
 	struct gn_arena arena; /* holds the chunks */
 };
 
-/* Free the memory of the timing wheel. There is no matching init function: a zeroed struct is an empty
- * wheel. */
+/* There is no matching init function: a zeroed struct is an empty wheel. */
 void gn_wheel_done(struct gn_wheel *w);
 
-/* Queue the value @what in the timing wheel for the time @t, which must not be earlier than the time of
- * the last removed entry. */
+/* Queue @what for the time @t, which must not be earlier than that of the last removed entry. */
 void gn_wheel_put(struct gn_wheel *w, gn_time t, uint64_t what);
 
-/* Remove the earliest entry from the timing wheel and store it in @ret. Return: false if the wheel is empty.
- */
+/* Move the earliest entry to @ret. Return: false if the wheel is empty. */
 bool gn_wheel_take(struct gn_wheel *w, struct gn_wheel_entry *ret);
 
 #endif

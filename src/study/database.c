@@ -8,7 +8,6 @@
 
 #include "store/reader.h"
 #include "util/log.h"
-#include "util/text.h"
 #include "util/version.h"
 
 enum statement {

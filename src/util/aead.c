@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The cipher is ChaCha20-Poly1305 (RFC 8439), which every processor can run in constant time.
+/* Authenticated encryption with ChaCha20-Poly1305 (RFC 8439), which every processor can run in constant time.
  * Keys are derived with keyed BLAKE2b (RFC 7693). */
 #include "util/aead.h"
 

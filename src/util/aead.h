@@ -3,10 +3,7 @@
 #ifndef GN_UTIL_AEAD_H
 #define GN_UTIL_AEAD_H
 
-#include <stdbool.h>
-
 #include "util/err.h"
-#include "util/util.h"
 
 enum { GN_AEAD_KEY_BYTES = 32, GN_AEAD_TAG_BYTES = 16 };
 

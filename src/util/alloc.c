@@ -117,6 +117,14 @@ char *gn_string_finish(struct gn_string *s)
 	return gn_allocated(s->text);
 }
 
+char *gn_write_to_string(void (*write)(const void *context, FILE *f), const void *context)
+{
+	struct gn_string s;
+
+	write(context, gn_string_begin(&s));
+	return gn_string_finish(&s);
+}
+
 void gn_append_room(void *array, size_t n, size_t *cap, size_t size)
 {
 	if (gn_grow(array, n, cap, size))

@@ -53,6 +53,9 @@ GN_NEVER_NULL FILE *gn_string_begin(struct gn_string *s);
 /* Close the stream. Return: the text, of @s->n bytes, to free(). */
 GN_NEVER_NULL char *gn_string_finish(struct gn_string *s);
 
+/* Return the output of the callback @write as a string to free(). */
+char *gn_write_to_string(void (*write)(const void *context, FILE *f), const void *context);
+
 /* Add a zeroed element to @array, which has @n of @cap elements in use, and return its address. The address
  * is valid until the next element is added. */
 #define GN_APPEND(array, n, cap) (gn_append_room(&(array), (n), &(cap), sizeof(*(array))), &(array)[(n)++])

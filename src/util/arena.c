@@ -2,7 +2,6 @@
 #include "util/arena.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 

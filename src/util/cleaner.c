@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 
 #include "util/spawn.h"
-#include "util/util.h"
 
 int gn_cleaner_start(struct gn_cleaner *c, void (*clean)(const void *context), const void *context, int keep,
 		     struct gn_err *err)

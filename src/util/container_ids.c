@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <pwd.h>
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -12,7 +11,6 @@
 #include "util/privileges.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"
-#include "util/text.h"
 
 /* Root's containers use a block of the unassigned range at GN_NODE_UID, above the IDs of nodes and daemons.
  */

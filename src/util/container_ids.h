@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The user and group IDs of containers. All containers of one run share a mapping, so that they can share
- * unpacked layers and volumes. Root in a container is never root on the machine.
+ * The mapping of the containers' user and group IDs, and the user namespaces that apply it. All containers of
+ * one run share a mapping, so that they can share unpacked layers and volumes. Root in a container is never
+ * root on the machine.
+ *
+ * Only root can create ID-mapped mounts. If a container uses an ordinary user's own ID in a bind mount, the
+ * run therefore swaps that ID with the containers' root, and has its own copy of the layers. The swap is not
+ * the default, because the user could not simply remove the files that root creates in a bind mount.
  */
 #ifndef GN_UTIL_CONTAINER_IDS_H
 #define GN_UTIL_CONTAINER_IDS_H
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 #include "util/err.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/data_files.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "util/util.h"

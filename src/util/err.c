@@ -2,7 +2,6 @@
 #include "util/err.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 
 int gn_failure_status = EXIT_FAILURE;
 

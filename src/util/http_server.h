@@ -54,7 +54,7 @@ int gn_http_server_start(struct gn_http_server *s, int fd, const char *name, str
 /* Run the event loop of an HTTP server that is not threaded. The function returns only on a fatal error. */
 void gn_http_server_run(struct gn_http_server *s);
 
-/* Stop a started HTTP server and close its listening socket. */
+/* Stop a started server and close its listening socket. */
 void gn_http_server_stop(struct gn_http_server *s);
 
 /* Return the value of the request header @name, or NULL if the request has none. */

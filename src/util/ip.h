@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* IPv4, IPv6 and Ethernet addresses: parsing, formatting and prefix arithmetic. */
+/* IPv4, IPv6 and Ethernet addresses: parsing, formatting and prefix arithmetic; the Internet checksum. */
 #ifndef GN_UTIL_IP_H
 #define GN_UTIL_IP_H
 
@@ -41,8 +41,7 @@ struct gn_ip gn_ip_from_u32(uint32_t ipv4, uint8_t bits);
 /* Return the IPv4 address @ip as an integer in host byte order. */
 uint32_t gn_ip_to_u32(const struct gn_ip *ip);
 
-/* Compare two IP addresses by family and then by value, with a result like that of memcmp(). Prefix
- * lengths are ignored. */
+/* Compare by family and then by value, like memcmp(). Prefix lengths are ignored. */
 int gn_ip_compare(const struct gn_ip *a, const struct gn_ip *b);
 
 /* Return true if the address @ip lies within the prefix @network. */

@@ -2,7 +2,6 @@
 #include "util/log.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 
 static enum gn_log_level log_level = GN_LOG_INFO;
 static int log_file = -1;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The loop is an epoll instance that contains one timerfd for the earliest timer. The kernel thus handles
- * absolute deadlines, and the whole loop is a single file descriptor. */
+/* The event loop is an epoll instance that contains one timerfd for the earliest timer. The kernel thus
+ * handles absolute deadlines, and the whole loop is a single file descriptor. */
 #include "util/loop.h"
 
 #include <limits.h>

@@ -12,7 +12,6 @@
 #define GN_UTIL_LOOP_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <sys/epoll.h>
 
 #include "util/err.h"

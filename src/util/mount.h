@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* Detached mounts, which are created by descriptor and attached later; see open_tree(2) and fsmount(2). */
+/* Builds a mount tree by descriptor: creates detached mounts, attaches them, and opens paths within the tree.
+ * See open_tree(2), fsmount(2) and openat2(2). */
 #ifndef GN_UTIL_MOUNT_H
 #define GN_UTIL_MOUNT_H
 
 #include "util/compat.h"
 
-/* Clone the file or directory @path as a detached bind mount. Return: the mount's file descriptor, or a
- * negative errno. */
+/* Clone the file or directory @path as a detached bind mount. Return: its descriptor or -errno. */
 int gn_mount_clone(const char *path);
 
-/* Attach the detached mount @tree, a descriptor from gn_mount_clone(), at the path @at. Return a negative
- * errno on failure. */
+/* Attach the detached mount @tree at the path @at. Return: -errno on failure. */
 int gn_mount_attach(int tree, const char *at);
 
 /* Create a detached mount of a new file system with the MOUNT_ATTR_* @attributes. @options lists names and
@@ -23,8 +22,7 @@ int gn_mount_clone_fd(int fd);
 /* Add the MOUNT_ATTR_* @attributes to the detached mount @tree and its submounts. Return: @tree or -errno. */
 int gn_mount_restrict(int tree, unsigned attributes);
 
-/* Make the mount at @path in @dir, which may be "", and all mounts below it read-only. Return: 0 or -errno.
- */
+/* Make the mount at @path in @dir, which may be "", and its submounts read-only. Return: 0 or -errno. */
 int gn_mount_read_only(int dir, const char *path);
 
 /*

@@ -5,8 +5,6 @@
 #include <pcre2.h>
 #include <string.h>
 
-#include "util/util.h"
-
 /* Lines are untrusted input. A match that would take more than a few milliseconds fails. */
 enum { STEPS_MAX = 100000, STEPS_PER_BYTE = 4 };
 

@@ -5,10 +5,6 @@
 #ifndef GN_UTIL_PATTERN_H
 #define GN_UTIL_PATTERN_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/err.h"
 
 /* Prefix of the event names that the user's programs see: event-1, event-2 and so on. */

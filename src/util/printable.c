@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/printable.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

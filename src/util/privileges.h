@@ -3,8 +3,6 @@
 #ifndef GN_UTIL_PRIVILEGES_H
 #define GN_UTIL_PRIVILEGES_H
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
 #include "util/err.h"

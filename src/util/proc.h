@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Lists processes and reads their files in /proc; see proc(5). */
+/* Reads the state of processes and of listening sockets from /proc; see proc(5). */
 #ifndef GN_UTIL_PROC_H
 #define GN_UTIL_PROC_H
 

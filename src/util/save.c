@@ -148,21 +148,6 @@ void gn_save_remove_temporaries(const char *directory, pid_t pid)
 	closedir(d);
 }
 
-int gn_write_all(int fd, const void *bytes, size_t n)
-{
-	const char *from = bytes;
-
-	while (n) {
-		const ssize_t w = write(fd, from, n);
-
-		if (w < 0 && errno != EINTR)
-			return -errno;
-		from += GN_MAX(w, 0);
-		n -= (size_t)GN_MAX(w, 0);
-	}
-	return 0;
-}
-
 int gn_save_bytes(const char *path, const void *bytes, size_t n)
 {
 	struct gn_save s;

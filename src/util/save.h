@@ -3,10 +3,7 @@
 #ifndef GN_UTIL_SAVE_H
 #define GN_UTIL_SAVE_H
 
-#include <stdio.h>
-
 #include "util/err.h"
-#include "util/util.h"
 
 /**
  * gn_save() - atomically replace the file @path with the output of the callback @write.
@@ -37,27 +34,18 @@ struct gn_save {
  */
 int gn_save_begin(const char *path, struct gn_save *ret);
 
-/*
- * Finish the atomic write that gn_save_begin() started, and close @s->fd. @r is the caller's result so
- * far: if it is 0, the new content replaces the file; if it is negative, the old file is kept. Return: @r,
- * or -errno if replacing the file fails.
- */
+/* Close @s->fd. If @r, the caller's result so far, is 0, the new content replaces the file; if it is
+ * negative, the old file is kept. Return: @r, or -errno if replacing the file fails. */
 int gn_save_end(struct gn_save *s, int r);
 
 /* Atomically replace the file @path with @n @bytes. Return: 0 or -errno. */
 int gn_save_bytes(const char *path, const void *bytes, size_t n);
 
-/*
- * Open or create @path for writing in place rather than atomically, so that users can read the file while
- * it grows. The file is not truncated; the caller does that with ftruncate(). Return: a file descriptor or
- * -errno.
- */
+/* Open or create @path for writing in place, so that users can read the file while it grows. The caller
+ * truncates it. Return: a file descriptor or -errno. */
 int gn_save_open(const char *path);
 
 /* Remove the temporary files that the killed process @pid left in @directory. */
 void gn_save_remove_temporaries(const char *directory, pid_t pid);
-
-/* Write all @n bytes, retrying after short writes and EINTR. Return: 0 or -errno. */
-int gn_write_all(int fd, const void *bytes, size_t n);
 
 #endif

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/signals.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
-
-#include "util/util.h"
 
 sigset_t gn_interrupt_signals(void)
 {

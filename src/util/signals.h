@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Receives the signals that interrupt a run (SIGINT, SIGTERM, SIGHUP), and SIGCHLD, through a signalfd. */
+/* Signals: parses their names, and receives those that interrupt a run, and SIGCHLD, through a signalfd. */
 #ifndef GN_UTIL_SIGNALS_H
 #define GN_UTIL_SIGNALS_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 #include "util/err.h"
 #include "util/time.h"

@@ -2,7 +2,6 @@
 #include "util/transliterate.h"
 
 #include <ctype.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 

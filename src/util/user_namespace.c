@@ -3,7 +3,6 @@
 
 #include <linux/nsfs.h>
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>

@@ -132,6 +132,21 @@ int gn_slurp(FILE *f, size_t max, char **ret, size_t *ret_n)
 	return 0;
 }
 
+int gn_write_all(int fd, const void *bytes, size_t n)
+{
+	const char *from = bytes;
+
+	while (n) {
+		const ssize_t w = write(fd, from, n);
+
+		if (w < 0 && errno != EINTR)
+			return -errno;
+		from += GN_MAX(w, 0);
+		n -= (size_t)GN_MAX(w, 0);
+	}
+	return 0;
+}
+
 bool gn_is_below(const char *path, const char *dir)
 {
 	const size_t n = strlen(dir);

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* General helpers for all layers: common macros, cleanup on scope exit, growable arrays and string
- * functions. */
+/* What the C library lacks and all layers need: common macros, cleanup on scope exit, growable arrays,
+ * complete reads and writes, and functions on strings and paths. */
 #ifndef GN_UTIL_UTIL_H
 #define GN_UTIL_UTIL_H
 
 #include <errno.h>
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -95,6 +93,9 @@ int gn_grow(void *array, size_t n, size_t *cap, size_t size);
 /* Read the rest of the file @f into a buffer @ret of *@ret_n bytes, which the caller frees. Return: 0,
  * -EFBIG if there are more than @max bytes, or another -Exxx. */
 int gn_slurp(FILE *f, size_t max, char **ret, size_t *ret_n);
+
+/* Write all @n bytes, retrying after short writes and EINTR. Return: 0 or -errno. */
+int gn_write_all(int fd, const void *bytes, size_t n);
 
 /* The initial value for gn_hash_bytes(). */
 #define GN_HASH_START UINT64_C(0xcbf29ce484222325)

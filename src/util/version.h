@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Identifies the exact build of gossipnet, so that results can record which build produced them. */
+/* Identifies the build of gossipnet by a hash of its sources. Two builds with the same version number may
+ * produce different results, so every result records its build. */
 #ifndef GN_UTIL_VERSION_H
 #define GN_UTIL_VERSION_H
 

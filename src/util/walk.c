@@ -6,8 +6,6 @@
 #include <limits.h>
 #include <string.h>
 
-#include "util/save.h"
-
 /* A directory that has been entered. */
 struct gn_walk_level {
 	const char *name;

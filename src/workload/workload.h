@@ -7,8 +7,6 @@
 #ifndef GN_WORKLOAD_WORKLOAD_H
 #define GN_WORKLOAD_WORKLOAD_H
 
-#include <stdio.h>
-
 #include "util/err.h"
 
 /* Run a built-in workload. The @n >= 1 @words are its name, its arguments and KEY=VALUE options. Return:

@@ -40,7 +40,7 @@ struct gn_model_scope {
 	const struct gn_yaml *file_variables;	 /* the earlier lines, while a file of variables is read */
 };
 
-/* ---- tree.c: the model's tree ---- */
+/* ---- tree.c ---- */
 
 __attribute__((noreturn)) void gn_model_fail(struct gn_model_loader *l, struct gn_location at,
 					     const char *fmt, ...) GN_PRINTF(3, 4);
@@ -73,7 +73,7 @@ struct gn_yaml *gn_model_become(struct gn_model_loader *l, struct gn_yaml *y, en
 struct gn_yaml *gn_model_copy(struct gn_model_loader *l, const struct gn_yaml *y);
 bool gn_model_equal(struct gn_model_loader *l, const struct gn_yaml *a, const struct gn_yaml *b);
 
-/* ---- tree.c: paths and files ---- */
+/* ---- files.c ---- */
 
 /* Return the absolute form of @path, with ~ expanded. Only a relative path is simplified. */
 const char *gn_model_path(const struct gn_model_scope *s, struct gn_location at, const char *path);
@@ -89,7 +89,7 @@ int gn_model_read_regular(const char *path, size_t max, char **ret, size_t *ret_
 const char *gn_model_read(struct gn_model_loader *l, struct gn_location at, const char *path,
 			  uint32_t *ret_source);
 
-/* ---- variables.c ---- */
+/* ---- variables.c, dotenv.c and expand.c ---- */
 
 /* Return the value of the variable @name, or NULL if it is not set. */
 const char *gn_model_lookup(const struct gn_model_scope *s, const char *name);
@@ -152,7 +152,16 @@ extern const struct gn_model_rule gn_model_project;
 /* Return the rule for the child @key (NULL in a list) of a value with the rule @rule, or NULL. */
 const struct gn_model_rule *gn_model_rule_of(const struct gn_model_rule *rule, const char *key);
 
-/* ---- project.c ---- */
+/* ---- convert.c, merge.c, project.c and resolve.c ---- */
+
+/* Convert @y to the long syntax and check the types of its values. @name is the key for messages. */
+void gn_model_convert(const struct gn_model_scope *s, const struct gn_model_rule *rule, struct gn_yaml *y,
+		      const char *name);
+/* Merge the map @over into the map @base. @over is consumed. */
+void gn_model_merge(struct gn_model_loader *l, const struct gn_model_rule *rule, struct gn_yaml *base,
+		    struct gn_yaml *over);
+/* Remove nulls, duplicates and tags from a merged value, and add the defaults. */
+void gn_model_complete(const struct gn_model_scope *s, const struct gn_model_rule *rule, struct gn_yaml *y);
 
 /* Return the list of the documents of a Compose file. */
 struct gn_yaml *gn_model_parse(struct gn_model_loader *l, const char *text, size_t n, uint32_t source);
@@ -162,5 +171,7 @@ struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const 
 					  struct gn_location at);
 /* Merge the list of parsed @files into a complete project. @depth counts the projects that include it. */
 struct gn_yaml *gn_model_load(const struct gn_model_scope *s, const struct gn_yaml *files, unsigned depth);
+/* Apply the @profiles (a list), read the services' files, add what is implied, and report inconsistencies. */
+void gn_model_resolve(const struct gn_model_scope *s, struct gn_yaml *root, const struct gn_yaml *profiles);
 
 #endif

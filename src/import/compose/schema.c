@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The types, short forms and merge rules of the keys of the Compose specification, and the functions that
- * rewrite the short forms in the long syntax.
- */
+/* The schema of Compose files: the type, short form and merge rule of each key. A short form is rewritten in
+ * the long syntax; a value of an unexpected kind is left as it is, and convert.c reports it. */
 #include <ctype.h>
 #include <string.h>
 
 #include "import/compose/loader.h"
 #include "util/ip.h"
-#include "util/text.h"
+#include "util/words.h"
 
-/* Rewrites the short forms of values in the long syntax. A value of an unexpected kind is left as it is, and
- * project.c reports it. */
+/* ---- short forms ---- */
 
 /* Return a modifiable copy of the text of the list's entry @item. */
 static char *entry_text(struct gn_model_loader *l, const struct gn_yaml *item, const char *form)
@@ -355,6 +352,8 @@ static void rewrite_resource(const struct gn_model_scope *s, struct gn_yaml *y)
 	    !strcmp(gn_model_text(l, options, "o", ""), "bind") && gn_model_text(l, options, "device", NULL))
 		device->text = gn_model_path(s, device->loc, device->text);
 }
+
+/* ---- the rules ---- */
 
 #define RULES(name, ...) static const struct gn_model_rule name[] = { __VA_ARGS__, { .keys = NULL } }
 #define KEY(names, kind, ...)                                         \

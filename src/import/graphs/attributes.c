@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Interprets node and edge attributes under the names that common graph tools use for them. */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "import/graphs/graphs.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads Graphviz DOT files. Statements declare nodes, connect them with -- or ->, and set attributes in
  * brackets. An edge endpoint can be a subgraph in braces, which connects every node of the subgraph. */
-#include <stdio.h>
 #include <string.h>
 
 #include "import/graphs/graphs.h"

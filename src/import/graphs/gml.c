@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads GML, a list of keys whose values are numbers, quoted strings or lists in brackets. Only the node
  * and edge lists inside the graph list are used; lists nested deeper are skipped. */
-#include <stdio.h>
 #include <string.h>
 
 #include "import/graphs/graphs.h"
@@ -183,7 +182,6 @@ static void set_attribute(struct gml *g, enum list list, const char *key)
 
 static void read_list(struct gml *g, enum list list, struct gn_location from, unsigned depth);
 
-/* Read the value of @key. */
 static void read_value(struct gml *g, enum list list, const char *key, struct gn_location at, unsigned depth)
 {
 	next_token(g);

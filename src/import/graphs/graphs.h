@@ -23,14 +23,11 @@ static inline void gn_scanner_step(struct gn_scanner *in)
 	in->at.line += *in->s++ == '\n';
 }
 
-/* Apply the attribute @key = @value from an imported file to the graph @m as a whole. */
+/* Apply the attribute @key = @value, found at @at, to the whole graph, to @site or to @link. The name of an
+ * unsupported attribute of a site or link is collected for a warning. */
 void gn_map_set_attr(struct gn_map *m, const char *key, const char *value);
-/* Apply the attribute @key = @value, found at the position @at of an imported file, to the graph vertex
- * @site. If the attribute is not supported, its name is collected for a warning. */
 void gn_map_set_site_attr(struct gn_map *m, struct gn_map_site *site, const char *key, const char *value,
 			  struct gn_location at);
-/* Apply the attribute @key = @value, found at the position @at of an imported file, to @link. If the
- * attribute is not supported, its name is collected for a warning. */
 void gn_map_set_link_attr(struct gn_map *m, struct gn_map_link *link, const char *key, const char *value,
 			  struct gn_location at);
 

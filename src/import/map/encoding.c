@@ -2,7 +2,6 @@
 /* Converts an imported file to UTF-8. The encoding comes from a byte order mark, --encoding or an XML
  * declaration, or is guessed. */
 #include <iconv.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "import/map/map.h"

@@ -2,7 +2,6 @@
 #include "import/map/map.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/keys.h"
@@ -89,7 +88,7 @@ char *gn_map_strndup(struct gn_map *m, const char *s, size_t n)
 	return out;
 }
 
-/* Collects the names of the input that an importer does not use, and lists them in warnings. */
+/* ---- ignored input ---- */
 
 /* LIST_BYTES leaves room for two lists in one warning. */
 enum { WORD_MAX = 100, LIST_BYTES = 2000 };

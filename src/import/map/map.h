@@ -104,11 +104,9 @@ struct gn_map {
 	uint32_t by_distance;		     /* number of links whose delay was estimated from their length */
 };
 
-/* Append an empty site (a vertex, which becomes a router) to the imported graph @m. @at is its position in
- * the input file. Return: NULL if out of memory, which is also recorded in the diagnostics. */
+/* Append an empty site or link, whose position in the input file is @at. Return: NULL if out of memory or at
+ * the link limit, which is also recorded in the diagnostics. */
 struct gn_map_site *gn_map_add_site(struct gn_map *m, struct gn_location at);
-/* Append an empty link to the imported graph @m. @at is its position in the input file. Return: NULL if
- * out of memory or at the link limit, which is also recorded in the diagnostics. */
 struct gn_map_link *gn_map_add_link(struct gn_map *m, struct gn_location at);
 /* Return true if @n more links fit into a topology. Otherwise report an error at @at, once. */
 bool gn_map_links_fit(struct gn_map *m, uint64_t n, struct gn_location at);
@@ -125,7 +123,6 @@ char *gn_map_strndup(struct gn_map *m, const char *s, size_t n);
 /* Enter @text, which is borrowed, into @names with .first = @index. Return: false if the name is taken. */
 bool gn_map_add_name(struct gn_names *names, const char *text, uint32_t index);
 
-/* Add an import warning for the user. */
 void gn_map_warn(struct gn_map *m, const char *fmt, ...) GN_PRINTF(2, 3);
 
 /* Convert the *@n bytes of an input file to UTF-8 with LF line endings and no byte order mark, and update
@@ -146,6 +143,12 @@ void gn_map_assign_names(struct gn_map *m);    /* give each site a valid, unique
 
 /* Return true if two connected links join the same two sites. gn_map_connect() makes such links adjacent. */
 bool gn_map_same_ends(const struct gn_map_link *a, const struct gn_map_link *b);
+
+/* Give a host's @link half of the delay, jitter and loss of @loop, the path between two hosts at a site. */
+void gn_map_halve_loop(const struct gn_map_direction *loop, struct gn_map_direction *link);
+/* Turn the edges from sites to themselves into the delay between the file's hosts at each site. All links
+ * must have their delays. */
+void gn_map_apply_loops(struct gn_map *m);
 
 /* Format the imported graph as a topology file. Return: a string that the caller frees. */
 char *gn_map_write(const struct gn_map *m);

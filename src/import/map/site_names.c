@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Derives valid, unique node names from the labels of imported sites. */
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "import/map/map.h"
 #include "util/transliterate.h"
 #include "util/utf8.h"
 #include "config/keys.h"
-#include "topo/topology.h"
 
 /* Leave room for a numeric suffix that makes the name unique. */
 enum { BASE_MAX = GN_NODE_NAME_MAX - 6 };
@@ -62,7 +60,6 @@ struct naming {
 	struct gn_names taken, stems;
 };
 
-/* Return the suffix counter of @stem. */
 static uint32_t *suffix_counter(struct gn_map *m, struct naming *n, const char *stem)
 {
 	if (!gn_names_find(&n->stems, stem))

@@ -2,7 +2,6 @@
 /* Writes an imported graph as a topology file, with a router at each site and hosts distributed over the
  * sites. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/yaml.h"

@@ -55,8 +55,7 @@ struct mimi {
  */
 
 const struct gn_yaml *gn_mimi_get(const struct gn_yaml *map, const char *key);
-/* Return the value of @key in the Miminet JSON object @map. If the value is missing, null or "", report an
- * error and return NULL. */
+/* Like gn_mimi_get(), but report an error if the value is absent. */
 const struct gn_yaml *gn_mimi_require(struct mimi *m, const struct gn_yaml *map, const char *key);
 const struct gn_yaml *gn_mimi_first(struct mimi *m, const struct gn_yaml *list);
 const char *gn_mimi_text(struct mimi *m, const struct gn_yaml *y);
@@ -65,14 +64,9 @@ bool gn_mimi_address(struct mimi *m, const struct gn_yaml *y, struct gn_ip *ret)
 bool gn_mimi_mask(struct mimi *m, const struct gn_yaml *y, uint32_t *ret); /* accepts 24 or 255.255.255.0 */
 const char *gn_mimi_interface_name(struct mimi *m, const struct gn_yaml *y);
 
-/*
- * ---- values.c: building the topology's YAML tree ----
- *
- * @key is NULL for a list item.
- */
+/* ---- tree.c: building the topology's YAML tree; @key is NULL for a list item ---- */
 
-/* Return the YAML list or map at @key of @parent. If there is none, create an empty one of the given
- * @kind. */
+/* Return the list or map at @key of @parent, which is created with @kind if there is none. */
 struct gn_yaml *gn_mimi_open(struct mimi *m, struct gn_yaml *parent, const char *key, enum gn_yaml_kind kind);
 /* Append a new map to the list at @key of @parent and return the map. */
 struct gn_yaml *gn_mimi_entry(struct mimi *m, struct gn_yaml *parent, const char *key);
@@ -84,29 +78,24 @@ void gn_mimi_put(struct mimi *m, struct gn_yaml *parent, const char *key, const 
 void gn_mimi_add(struct mimi *m, struct gn_yaml *map, const char *key, const char *text);
 const char *gn_mimi_get_text(const struct gn_yaml *map, const char *key); /* "" if absent or not a scalar */
 
-/* ---- network.c: tracking the state of a node during its configuration ---- */
+/* ---- node.c: tracking the state of a node during its configuration ---- */
 
-/* Return the node of the imported Miminet network whose ID is the JSON value @id, or NULL after reporting
- * an error. */
+/* Return the node with @id, or NULL after reporting an error. */
 struct mimi_node *gn_mimi_node(struct mimi *m, const struct gn_yaml *id);
 struct mimi_interface *gn_mimi_interface(const struct mimi_node *n, const char *name);
-/*
- * Add the interface @name to the imported Miminet node @n. For an interface at the end of a link, @out is
- * the YAML map that receives its settings. If @out is NULL, a new entry in the node's `interfaces:` list
- * receives them.
- */
+/* For an interface at the end of a link, @out is the map that receives its settings. If @out is NULL, a new
+ * entry in the node's `interfaces:` list receives them. */
 struct mimi_interface *gn_mimi_add_interface(struct mimi *m, struct mimi_node *n, const char *name,
 					     struct gn_yaml *out);
 void gn_mimi_add_address(struct mimi *m, struct mimi_node *n, const struct mimi_interface *i, struct gn_ip ip,
 			 uint32_t bits);
 /* Return the address of node @n that equals @ip, or else one whose subnet contains @ip, or NULL. */
 const struct mimi_prefix *gn_mimi_find_subnet(const struct mimi_node *n, const struct gn_ip *ip);
-/* Add a route to the network @to through the gateway @via to the imported Miminet node @n. If Linux would
- * reject the route, given the node's configuration so far, skip it with a warning. */
+/* If Linux would reject the route, given the node's configuration so far, skip it with a warning. */
 void gn_mimi_add_route(struct mimi *m, struct mimi_node *n, const struct gn_ip *to, const struct gn_ip *via);
 void gn_mimi_use_dhcp(struct mimi *m, struct mimi_node *n, struct mimi_interface *i);
 
-/* ---- values.c: reporting the input that has no effect ---- */
+/* ---- unread.c: reporting the input that has no effect ---- */
 
 /* Record that the JSON value @y, with everything in it, is accounted for. gn_mimi_text() calls this. */
 void gn_mimi_mark_read(struct mimi *m, const struct gn_yaml *y);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Translates Miminet jobs. Configuration jobs become node and port keys, and the other jobs become schedule
- * entries. The options that a job passes to a command are validated.
- */
+/* Translates Miminet jobs. Configuration jobs become node and port keys, and the other jobs become schedule
+ * entries. */
 #include <string.h>
 
 #include "config/keys.h"
@@ -10,9 +8,8 @@
 #include "import/miminet/internal.h"
 #include "topo/ethernet.h"
 
-/* Validates the options that a Miminet job passes to ping and traceroute. No text from the file reaches a
- * command: option names come from the table below, and numbers are reformatted. */
-
+/* The options that a job may pass to ping and traceroute. No text from the file reaches a command: option
+ * names come from this table, and numbers are reformatted. */
 static const struct option {
 	const char *program, *name;
 	enum { FLAG, NUMBER, WORD } takes;

@@ -2,7 +2,6 @@
 #include "import/tables/network_matrix.h"
 
 #include <ctype.h>
-#include <string.h>
 
 #include "config/units.h"
 #include "import/tables/table.h"

@@ -1,10 +1,22 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds a latency table in plain text or Markdown, splits it into cells, and tells it from other files. */
+/*
+ * Splits the text of a latency table into cells, and rejects other text. The field and decimal separators are
+ * those that best fit the whole text. Lines that start with # are comments, and the empty rows and columns
+ * that spreadsheets export are dropped.
+ */
 #include "import/tables/table.h"
 
-#include <ctype.h>
-#include <stdio.h>
 #include <string.h>
+
+enum { CELLS_MAX = 10000000, SAMPLE_LINES = 200, QUOTED_MAX = 4096 };
+
+struct split {
+	struct gn_table *t;
+	const char *s, *end;
+	uint32_t line;
+	const char *line_start;
+	char separator; /* ' ' means any run of whitespace */
+};
 
 static bool is_letter(char c)
 {
@@ -52,209 +64,6 @@ void gn_table_scan_hints(struct gn_table *t, const char *words)
 	t->one_way_known |= t->one_way || gn_contains_any(words, "rtt|round trip|round-trip|round_trip|ping");
 }
 
-/* Finds the latency table in a Markdown page and removes the inline markup of its cells (GitHub Flavored
- * Markdown, sections 4.10 and 6). */
-
-/* The longest link target or HTML tag that is recognized. */
-enum { MARKUP_MAX = 512 };
-
-/* A range of whole lines of a file. */
-struct lines {
-	const char *from, *end;
-	uint32_t line; /* number of the first line */
-};
-
-static const char *end_of_line(const char *s, const char *end)
-{
-	const char *stop = memchr(s, '\n', (size_t)(end - s));
-
-	return stop ? stop : end;
-}
-
-static struct lines take_line(struct lines *rest)
-{
-	const struct lines line = { rest->from, end_of_line(rest->from, rest->end), rest->line++ };
-
-	rest->from = line.end + (line.end < rest->end);
-	return line;
-}
-
-static bool contains(struct lines text, char c)
-{
-	return memchr(text.from, c, (size_t)(text.end - text.from));
-}
-
-static bool consists_of(struct lines text, const char *characters)
-{
-	while (text.from < text.end && strchr(characters, *text.from))
-		text.from++;
-	return text.from == text.end;
-}
-
-/* Find the next run of lines that contain a bar and include a delimiter row, and advance @rest past it. */
-static bool next_table(struct lines *rest, struct lines *ret)
-{
-	struct lines run = { 0 };
-	bool delimited = false;
-
-	while (rest->from < rest->end) {
-		const struct lines line = take_line(rest);
-
-		if (contains(line, '|')) {
-			run = run.from ? run : line;
-			run.end = line.end;
-			delimited |= contains(line, '-') && consists_of(line, "|:- \t");
-		} else if (delimited) {
-			break;
-		} else {
-			run.from = NULL;
-		}
-	}
-	*ret = run;
-	return delimited;
-}
-
-bool gn_has_markdown_table(const char *text, size_t n)
-{
-	struct lines page = { text, text + n, 1 }, table;
-
-	return next_table(&page, &table);
-}
-
-/* Count the cells that start with a digit. */
-static size_t count_numbers(struct lines table)
-{
-	bool at_start = false;
-	size_t n = 0;
-
-	for (const char *s = table.from; s < table.end; s++) {
-		n += at_start && gn_is_digit(*s);
-		at_start = *s == '|' || (at_start && strchr(" \t*_`<", *s));
-	}
-	return n;
-}
-
-/* Scan the last heading and the last line of @before, the text above the table. Other prose is too likely to
- * mention a unit by chance. */
-static void scan_caption(struct gn_table *t, struct lines before)
-{
-	struct lines hints[2] = { 0 };
-
-	while (before.from < before.end) {
-		const struct lines line = take_line(&before);
-
-		if (contains(line, '|'))
-			hints[0].from = hints[1].from = NULL; /* they belong to another table */
-		else if (!consists_of(line, " \t`"))
-			hints[*line.from != '#'] = line;
-		if (*line.from == '#')
-			hints[1].from = NULL;
-	}
-	for (int i = 0; i < 2; i++)
-		if (hints[i].from)
-			gn_table_scan_hints(t, gn_map_strndup(t->m, hints[i].from,
-							      (size_t)(hints[i].end - hints[i].from)));
-}
-
-/* If @page contains Markdown tables, narrow it to the one with the most numbers, scan that table's heading
- * and caption for hints, and warn about the rest. Return: false if there is no table. */
-static bool select_markdown_table(struct gn_table *t, struct lines *page)
-{
-	struct lines rest = *page, table, best = { 0 };
-	size_t tables = 0, most = 0;
-
-	for (; next_table(&rest, &table); tables++) {
-		const size_t numbers = count_numbers(table);
-
-		if (!tables || numbers > most) {
-			best = table;
-			most = numbers;
-		}
-	}
-	if (!tables)
-		return false;
-	const struct lines before = { page->from, best.from, 1 }, after = { best.end, page->end, 1 };
-
-	scan_caption(t, before);
-	if (tables > 1)
-		gn_map_warn(
-			t->m,
-			"reading the table on line %u, which has the most numbers; ignored the rest of the page, with %zu other %s",
-			best.line, tables - 1, tables == 2 ? "table" : "tables");
-	else if (!consists_of(before, " \t\n") || !consists_of(after, " \t\n"))
-		gn_map_warn(t->m, "reading the table on line %u; ignored the rest of the page", best.line);
-	*page = best;
-	return true;
-}
-
-/* Return the length of the text from @s up to and including @close, or 0 if @close does not follow soon. */
-static size_t length_through(const char *s, char close)
-{
-	const char *end = memchr(s, close, strnlen(s, MARKUP_MAX));
-
-	return end ? (size_t)(end - s) + 1 : 0;
-}
-
-static bool is_word_character(char c)
-{
-	return isalnum((unsigned char)c) || c & 0x80;
-}
-
-/* Return the length of the markup at @s, or 0 if there is none. @previous is the last character kept. */
-static size_t markup_length(const char *s, char previous)
-{
-	const size_t bracket = *s == '[' ? length_through(s, ']') : 0;
-
-	if (*s == '*' || *s == '`')
-		return 1;
-	if (*s == '_') /* an underscore within a word is not emphasis */
-		return !is_word_character(previous) || !is_word_character(s[1]);
-	if (bracket)
-		return s[1] == '^' ? bracket : s[bracket] == '(';
-	if (*s == ']' && s[1] == '(')
-		return length_through(s, ')');
-	return *s == '<' && (s[1] == '/' || isalpha((unsigned char)s[1])) ? length_through(s, '>') : 0;
-}
-
-/* Remove emphasis, code marks, link targets, footnote marks and HTML tags from a Markdown cell, in place. */
-static void strip_markdown(char *text)
-{
-	char *to = text;
-
-	for (const char *s = text; *s;) {
-		const size_t n = markup_length(s, to > text ? to[-1] : ' ');
-
-		if ((n && !strncasecmp(s, "<br", 3)) || !strncmp(s, "&nbsp;", 6)) {
-			s += n ? n : 6;
-			*to++ = ' ';
-		} else if (n) {
-			s += n;
-		} else {
-			s += *s == '\\' && ispunct((unsigned char)s[1]);
-			*to++ = *s++;
-		}
-	}
-	while (to > text && to[-1] == ' ')
-		to--;
-	*to = '\0';
-}
-
-/*
- * Splits a text table into cells. The field and decimal separators are those that best fit the whole text.
- * Lines that start with # are comments, and the empty rows and columns that spreadsheets export are
- * dropped.
- */
-
-enum { CELLS_MAX = 10000000, SAMPLE_LINES = 200, QUOTED_MAX = 4096 };
-
-struct split {
-	struct gn_table *t;
-	const char *s, *end;
-	uint32_t line;
-	const char *line_start;
-	char separator; /* ' ' means any run of whitespace */
-};
-
 /* Return the position after the closing quote of the string at @s, or NULL if the quote is not closed and
  * so is an ordinary character. */
 static const char *skip_quoted(const char *s, const char *end)
@@ -289,7 +98,7 @@ static uint32_t separator_score(const char *text, const char *end, char separato
 	uint32_t counts[SAMPLE_LINES], n = 0, any = 0, best = 0;
 
 	for (const char *s = text; s < end && n < SAMPLE_LINES;) {
-		const char *stop = end_of_line(s, end);
+		const char *stop = gn_end_of_line(s, end);
 
 		if (s < stop && *s != '#')
 			counts[n++] = count_in_line(s, stop, separator);
@@ -378,7 +187,7 @@ static void add_cell(struct split *x, const char *from, const char *stop)
 	if (quoted)
 		unescape_quotes(text);
 	if (x->separator == '|')
-		strip_markdown(text);
+		gn_strip_markdown(text);
 	text += strspn(text, " ");
 	if (gn_table_add_cell(t, (struct gn_cell){ text, (uint32_t)(from - x->line_start) + 1 }) && *text)
 		row->n = (uint32_t)(t->n_cells - row->first);
@@ -416,7 +225,7 @@ static void read_row(struct split *x)
 static void read_line(struct split *x)
 {
 	struct gn_table *t = x->t;
-	const char *stop = end_of_line(x->s, x->end), *first = x->s;
+	const char *stop = gn_end_of_line(x->s, x->end), *first = x->s;
 
 	x->line_start = x->s;
 	while (first < stop && (*first == ' ' || *first == '\t'))
@@ -599,7 +408,7 @@ enum gn_cell_kind gn_cell_read(const struct gn_table *t, const struct gn_cell *c
 	return gn_time_read(text, t->decimal, t->unit, ret_ns) ? GN_CELL_TIME : GN_CELL_TEXT;
 }
 
-/* Any text can be split into cells. These checks tell a latency table from other files. */
+/* ---- telling a latency table from other text ---- */
 
 void gn_table_reject(const struct gn_table *t, const char *why)
 {
@@ -662,18 +471,18 @@ static bool check_contents(const struct gn_table *t)
 	else if (!contains_times(t))
 		gn_diag_error(t->m->diag, GN_FILE_START,
 			      "unrecognized file format: expected a latency table or a supported "
-			      "network format; see IMPORTING NETWORKS in gossipnet(1)");
+			      "network format; see IMPORTING NETWORKS in gossipnet-import(7)");
 	return !gn_diag_has_errors(t->m->diag);
 }
 
 bool gn_table_split(struct gn_table *t, const char *text, size_t n)
 {
 	struct split x = { .t = t, .s = text, .end = text + n, .line = 1 };
-	struct lines page = { text, x.end, 1 };
-	const char *first = end_of_line(text, x.end);
+	struct gn_line_range page = { text, x.end, 1 };
+	const char *first = gn_end_of_line(text, x.end);
 	uint32_t widest = 0;
 
-	if (select_markdown_table(t, &page)) {
+	if (gn_select_markdown_table(t, &page)) {
 		x = (struct split){
 			.t = t, .s = page.from, .end = page.end, .line = page.line, .separator = '|'
 		};

@@ -37,9 +37,6 @@ struct gn_table {
 		one_way_known; /* the file or an option specified the unit, or one-way versus round-trip */
 };
 
-/* Return true if the @n bytes of @text contain a Markdown table with a delimiter row, such as |---|---|. */
-bool gn_has_markdown_table(const char *text, size_t n);
-
 /* Return true if an option, a title, a header or the unit in a cell says that the numbers in @t are times. */
 bool gn_table_states_times(const struct gn_table *t);
 /* Report that the file is not a latency table, because of @why. */
@@ -53,8 +50,7 @@ bool gn_table_split(struct gn_table *t, const char *text, size_t n);
 const struct gn_cell *gn_cell_at(const struct gn_table *t, size_t row, uint32_t col);
 struct gn_location gn_cell_location(const struct gn_table *t, size_t row, uint32_t col);
 
-/* Classify the cell @c of a latency table as empty, a latency value (GN_CELL_TIME) or other text. For a
- * latency, store the value in nanoseconds in *@ret_ns. */
+/* Classify the cell @c. For GN_CELL_TIME, store the value in *@ret_ns. */
 enum gn_cell_kind gn_cell_read(const struct gn_table *t, const struct gn_cell *c, double *ret_ns);
 
 static inline enum gn_cell_kind gn_cell_kind_at(const struct gn_table *t, size_t row, uint32_t col)
@@ -70,5 +66,22 @@ bool gn_table_add_cell(struct gn_table *t, struct gn_cell cell);
 /* Search @words, a title, comment or column header of a latency table, for the time unit and for a
  * statement that the latencies are one-way or round-trip. Record the findings in @t. */
 void gn_table_scan_hints(struct gn_table *t, const char *words);
+
+/* ---- markdown.c ---- */
+
+/* A range of whole lines of a file. */
+struct gn_line_range {
+	const char *from, *end;
+	uint32_t line; /* number of the first line */
+};
+
+const char *gn_end_of_line(const char *s, const char *end);
+/* Return true if the @n bytes of @text contain a Markdown table with a delimiter row, such as |---|---|. */
+bool gn_has_markdown_table(const char *text, size_t n);
+/* If @page contains Markdown tables, narrow it to the one with the most numbers, scan that table's heading
+ * and caption for hints, and warn about the rest. Return: false if there is no table. */
+bool gn_select_markdown_table(struct gn_table *t, struct gn_line_range *page);
+/* Remove emphasis, code marks, link targets, footnote marks and HTML tags from a Markdown cell, in place. */
+void gn_strip_markdown(char *text);
 
 #endif

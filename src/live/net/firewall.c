@@ -4,7 +4,6 @@
 #include "live/net/daemons/daemon.h"
 #include "live/netlink/namespace.h"
 #include "live/shaper/address_keys.h"
-#include "util/text.h"
 
 #define PACKAGE "iptables"
 

@@ -11,7 +11,6 @@
 #include "util/mount.h"
 #include "util/save.h"
 #include "util/sha256.h"
-#include "util/text.h"
 
 /*
  * The memfd holds NUL-terminated strings. The first is the hosts file that lists all nodes. A record with the

@@ -10,7 +10,6 @@
 #include "util/printable.h"
 #include "util/proc.h"
 #include "util/spawn.h"
-#include "util/text.h"
 
 enum { MAX_REQUESTS = 10, MOVE_TRIES = 2500, MOVE_POLL_MS = 4, TEXT_MAX = 65536 };
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+/* Pseudorandom permutations, declared in gossipnet/protocol.h: a Feistel network on side * side numbers, with
+ * addition modulo side in place of XOR. */
 #include "gossipnet/protocol.h"
 
-/*
- * Pseudorandom permutations, declared in gossipnet/protocol.h: a Feistel network on side * side numbers,
- * with addition modulo side in place of XOR. Six rounds suffice for thousands of elements, but a dozen
- * elements need ten rounds to be uniform.
- */
+/* Six rounds suffice for thousands of elements, but a dozen elements need ten rounds to be uniform. */
 #define FEISTEL_ROUNDS 10
 
 struct gn_permutation gn_permutation(uint32_t n, uint64_t key)

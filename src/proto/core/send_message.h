@@ -4,7 +4,6 @@
 #ifndef GN_PROTO_CORE_SEND_MESSAGE_H
 #define GN_PROTO_CORE_SEND_MESSAGE_H
 
-#include "proto/core/format.h"
 #include "proto/core/table.h"
 
 GN_HOT void count_transmission(struct gn_rumor *r)

@@ -3,20 +3,46 @@
  * gossipsub: libp2p's GossipSub v1.0 to v1.2 (github.com/libp2p/specs, pubsub/gossipsub) for one topic and
  * without peer scoring. Where the specification leaves a choice, this follows go-libp2p-pubsub.
  * gossipnet-gossip(5) lists the differences.
- *
- * The sections of this file derive the connections from the overlay, encode and parse the messages, exchange
- * subscriptions, maintain the mesh, and forward events and gossip about them.
  */
 #include "proto/gossipsub/gossipsub.h"
 
 #include <string.h>
 
+/* A member during one step. */
+struct gossipsub {
+	const struct gn_cluster *cluster;
+	const struct gn_input *in;
+	const struct gn_output *out;
+	struct gn_gossipsub_head *head;
+	struct gn_rumors rumors;
+	struct gn_gossipsub_peer *peers; /* sorted by member */
+	uint32_t *seen;			 /* the known events, in the order of their arrival */
+	struct gn_gossipsub_mark *marks; /* max_events for each peer */
+};
+
+typedef bool peer_filter(const struct gossipsub *g, const struct gn_gossipsub_peer *p);
+typedef void peer_action(const struct gossipsub *g, struct gn_gossipsub_peer *p);
+
+/* Return the value of a parameter other than a duration. */
+static inline uint32_t setting(const struct gossipsub *g, unsigned parameter)
+{
+	return (uint32_t)g->cluster->parameters[parameter];
+}
+
+/* Return the marks of the peer @p, indexed by event. */
+static inline struct gn_gossipsub_mark *marks_of(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
+{
+	return g->marks + (size_t)(p - g->peers) * g->cluster->max_events;
+}
+
 /*
- * The connections of GossipSub. Two members are connected if the overlay lists either as a peer of the other.
- * The member that lists the other has dialed; if both do, a hash of the pair decides.
+ * ---- connections ----
  *
- * Unless the overlay is full, the shared memory holds members + 1 offsets, followed by the
- * connections of each member.
+ * Two members are connected if the overlay lists either as a peer of the other. The member that lists the
+ * other has dialed; if both do, a hash of the pair decides.
+ *
+ * Unless the overlay is full, the shared memory holds members + 1 offsets, followed by the connections of
+ * each member.
  */
 
 enum {
@@ -81,7 +107,7 @@ static void count_connections(const struct gn_cluster *c, uint32_t first, uint32
 /* Store the largest number of connections of a member in @ret. Return: false if the overlay is too large.
  *
  * gn_protocol.sizes() needs the result and cannot allocate memory, so the members are counted in blocks. */
-static bool gossipsub_max_peers(const struct gn_cluster *c, uint32_t *ret)
+static bool most_peers(const struct gn_cluster *c, uint32_t *ret)
 {
 	const uint32_t limit = PEER_SLOTS_MAX / c->members;
 
@@ -99,12 +125,12 @@ static bool gossipsub_max_peers(const struct gn_cluster *c, uint32_t *ret)
 }
 
 /* Return the size of the table of connections, which is the cluster's shared memory. */
-static size_t gossipsub_connections_size(const struct gn_cluster *c)
+static size_t connections_size(const struct gn_cluster *c)
 {
 	return c->peers ? (c->members + 1 + 2 * (size_t)c->first_peer[c->members]) * sizeof(uint32_t) : 0;
 }
 
-static void gossipsub_connect(const struct gn_cluster *c, void *shared)
+static void connect_members(const struct gn_cluster *c, void *shared)
 {
 	if (!c->peers)
 		return;
@@ -124,7 +150,7 @@ static void gossipsub_connect(const struct gn_cluster *c, void *shared)
 	}
 }
 
-static uint32_t gossipsub_n_peers(const struct gn_cluster *c, uint32_t member)
+static uint32_t n_peers_of(const struct gn_cluster *c, uint32_t member)
 {
 	const uint32_t *first = c->shared;
 
@@ -132,7 +158,7 @@ static uint32_t gossipsub_n_peers(const struct gn_cluster *c, uint32_t member)
 }
 
 /* Fill in the member and the direction of each of g->peers. */
-static void gossipsub_list_peers(const struct gn_gossipsub *g)
+static void list_peers(const struct gossipsub *g)
 {
 	const struct gn_cluster *c = g->cluster;
 	const uint32_t self = g->in->self, *first = c->shared;
@@ -149,7 +175,7 @@ static void gossipsub_list_peers(const struct gn_gossipsub *g)
 }
 
 /* Return the connection to @member, or NULL. */
-static struct gn_gossipsub_peer *gossipsub_find(const struct gn_gossipsub *g, uint32_t member)
+static struct gn_gossipsub_peer *find_peer(const struct gossipsub *g, uint32_t member)
 {
 	for (uint32_t low = 0, high = g->head->n_peers; low < high;) {
 		const uint32_t middle = low + (high - low) / 2;
@@ -164,7 +190,7 @@ static struct gn_gossipsub_peer *gossipsub_find(const struct gn_gossipsub *g, ui
 	return NULL;
 }
 
-static uint32_t gossipsub_count(const struct gn_gossipsub *g, gn_gossipsub_filter *filter)
+static uint32_t count_peers(const struct gossipsub *g, peer_filter *filter)
 {
 	uint32_t n = 0;
 
@@ -176,10 +202,9 @@ static uint32_t gossipsub_count(const struct gn_gossipsub *g, gn_gossipsub_filte
 /* Apply @action to @n peers, drawn uniformly from those that pass @filter, or to all if there are fewer.
  *
  * Selection sampling (Knuth, TAOCP volume 2, section 3.4.2, algorithm S). */
-static void gossipsub_sample(const struct gn_gossipsub *g, uint32_t n, gn_gossipsub_filter *filter,
-			     gn_gossipsub_action *action)
+static void sample(const struct gossipsub *g, uint32_t n, peer_filter *filter, peer_action *action)
 {
-	uint32_t left = gossipsub_count(g, filter);
+	uint32_t left = count_peers(g, filter);
 
 	for (struct gn_gossipsub_peer *p = g->peers; n && left; p++) {
 		if (filter(g, p) && gn_random_below(g->in->random, left--) < n) {
@@ -189,7 +214,7 @@ static void gossipsub_sample(const struct gn_gossipsub *g, uint32_t n, gn_gossip
 	}
 }
 
-/* Encodes, queues and parses the messages of GossipSub; enum gn_gossipsub_kind describes their format. */
+/* ---- messages, in the format of enum gn_gossipsub_kind ---- */
 
 /*
  * A queue is full at the limits of go-libp2p-pubsub: 32 messages, and the stream multiplexer's window of
@@ -198,14 +223,14 @@ static void gossipsub_sample(const struct gn_gossipsub *g, uint32_t n, gn_gossip
  */
 enum { QUEUE_MESSAGES = 32, QUEUE_BYTES = 256 << 10 };
 
-static bool is_full(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *to)
+static bool is_full(const struct gossipsub *g, const struct gn_gossipsub_peer *to)
 {
 	const struct gn_stream_backlog backlog = g->out->backlog(g->out->host, to->member);
 
 	return backlog.messages >= QUEUE_MESSAGES && backlog.bytes >= QUEUE_BYTES;
 }
 
-static void enqueue(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *to,
+static void enqueue(const struct gossipsub *g, const struct gn_gossipsub_peer *to,
 		    enum gn_gossipsub_kind kind, uint32_t event, const struct gn_wire_writer *w)
 {
 	const struct gn_stream_message m = {
@@ -222,8 +247,8 @@ static void enqueue(const struct gn_gossipsub *g, const struct gn_gossipsub_peer
 }
 
 /* Queue a control message with at most RPC_WORDS_MAX words. */
-static void gossipsub_send(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *to,
-			   enum gn_gossipsub_kind kind, const uint32_t *words, uint32_t n_words)
+static void send_words(const struct gossipsub *g, const struct gn_gossipsub_peer *to,
+		       enum gn_gossipsub_kind kind, const uint32_t *words, uint32_t n_words)
 {
 	struct gn_wire_writer w;
 
@@ -237,8 +262,7 @@ static void gossipsub_send(const struct gn_gossipsub *g, const struct gn_gossips
 	enqueue(g, to, kind, GN_NO_EVENT, &w);
 }
 
-static void gossipsub_send_event(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *to,
-				 uint32_t event)
+static void send_event(const struct gossipsub *g, const struct gn_gossipsub_peer *to, uint32_t event)
 {
 	const struct gn_wire_record record = gn_rumors_record(g->rumors, event);
 	struct gn_wire_writer w;
@@ -296,34 +320,36 @@ int gn_gossipsub_parse(const struct gn_cluster *c, const struct gn_input *in, st
 }
 
 /*
- * The exchange of subscriptions. In libp2p, both peers notice the end of a connection and drop their state
- * for it. Here each direction is a stream of its own, and only its sender notices a failure. A member
- * therefore numbers its sessions with each peer, and starts a new session after a restart or a failure.
+ * ---- subscriptions ----
+ *
+ * In libp2p, both peers notice the end of a connection and drop their state for it. Here each direction is a
+ * stream of its own, and only its sender notices a failure. A member therefore numbers its sessions with each
+ * peer, and starts a new session after a restart or a failure.
  *
  * A member that learns of a new session drops the mesh link and echoes the session number. The peer ignores
- * control messages until it gets the echo. Since streams preserve the order, both then agree that there is
- * no mesh link, whatever was lost or still in flight.
+ * control messages until it gets the echo. Since streams preserve the order, both then agree that there is no
+ * mesh link, whatever was lost or still in flight.
  */
 
 enum { REDIAL_WAIT_MAX = 8 }; /* heartbeats */
 
-static void send_subscription(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void send_subscription(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	const uint32_t words[] = { (uint32_t)(p->session >> 32), (uint32_t)p->session,
 				   (uint32_t)(p->their_session >> 32), (uint32_t)p->their_session };
 
 	p->redial = 0;
-	gossipsub_send(g, p, SUBSCRIBE, words, 4);
+	send_words(g, p, SUBSCRIBE, words, 4);
 }
 
-static void end_session(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void end_session(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	p->in_mesh = false;
 	if (p->subscribed)
 		memset(marks_of(g, p), 0, g->cluster->max_events * sizeof(*g->marks));
 }
 
-static void gossipsub_subscribe(const struct gn_gossipsub *g)
+static void subscribe(const struct gossipsub *g)
 {
 	for (uint32_t i = 0; i < g->head->n_peers; i++) {
 		g->peers[i].session = (uint64_t)g->in->life << 32 | 1;
@@ -331,10 +357,9 @@ static void gossipsub_subscribe(const struct gn_gossipsub *g)
 	}
 }
 
-static void gossipsub_join(const struct gn_gossipsub *g);
+static void join(const struct gossipsub *g);
 
-static void gossipsub_on_subscribe(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p,
-				   const uint32_t words[4])
+static void on_subscribe(const struct gossipsub *g, struct gn_gossipsub_peer *p, const uint32_t words[4])
 {
 	const uint64_t session = (uint64_t)words[0] << 32 | words[1],
 		       echo = (uint64_t)words[2] << 32 | words[3];
@@ -347,12 +372,12 @@ static void gossipsub_on_subscribe(const struct gn_gossipsub *g, struct gn_gossi
 	if (session == p->their_session && echo == p->session) {
 		p->subscribed = true;
 		p->redial_wait = 0;
-		gossipsub_join(g);
+		join(g);
 	}
 }
 
 /* The first attempt to subscribe again is immediate, and the wait then doubles with each failure. */
-static void gossipsub_on_disconnect(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void on_disconnect(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	end_session(g, p);
 	p->subscribed = false;
@@ -364,7 +389,7 @@ static void gossipsub_on_disconnect(const struct gn_gossipsub *g, struct gn_goss
 		send_subscription(g, p);
 }
 
-static void gossipsub_redial(const struct gn_gossipsub *g)
+static void redial(const struct gossipsub *g)
 {
 	for (uint32_t i = 0; i < g->head->n_peers; i++) {
 		if (g->peers[i].redial && !--g->peers[i].redial)
@@ -372,85 +397,85 @@ static void gossipsub_redial(const struct gn_gossipsub *g)
 	}
 }
 
-/* Maintains the mesh: GRAFT and PRUNE of GossipSub v1.0, with the backoff and outbound quota of v1.1. */
+/* ---- the mesh: GRAFT and PRUNE of v1.0, with the backoff and outbound quota of v1.1 ---- */
 
 /* Heartbeats to wait after the end of a backoff, because the peer's backoff may have started later. */
 enum { BACKOFF_SLACK = 2 };
 
-static bool is_subscribed(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool is_subscribed(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	(void)g;
 	return p->subscribed;
 }
 
-static bool in_mesh(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool in_mesh(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	(void)g;
 	return p->in_mesh;
 }
 
-static bool outbound_in_mesh(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool outbound_in_mesh(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	return p->outbound && in_mesh(g, p);
 }
 
-static bool inbound_in_mesh(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool inbound_in_mesh(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	return !p->outbound && in_mesh(g, p);
 }
 
-static bool is_eligible(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool is_eligible(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	return p->subscribed && (!p->backoff || g->in->now > p->backoff + BACKOFF_SLACK * g->cluster->period);
 }
 
-static bool is_candidate(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool is_candidate(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	return !p->in_mesh && is_eligible(g, p);
 }
 
-static bool is_outbound_candidate(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool is_outbound_candidate(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	return p->outbound && is_candidate(g, p);
 }
 
-static void gossipsub_announce(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p);
+static void announce(const struct gossipsub *g, struct gn_gossipsub_peer *p);
 
 /*
  * A new mesh peer has missed the recent events and gets no more gossip, so it is told about them once. This
  * is an addition to the specification, without which events that precede the mesh could be lost.
  */
-static void add_to_mesh(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void add_to_mesh(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	p->in_mesh = true;
-	gossipsub_announce(g, p);
+	announce(g, p);
 }
 
-static void graft(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void graft(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	if (p->in_mesh)
 		return;
-	gossipsub_send(g, p, GRAFT, NULL, 0);
+	send_words(g, p, GRAFT, NULL, 0);
 	add_to_mesh(g, p);
 }
 
-static void gossipsub_on_prune(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void on_prune(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	p->in_mesh = false;
 	p->backoff = g->in->now + (uint64_t)g->cluster->parameters[BACKOFF];
 }
 
-static void prune(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void prune(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
-	gossipsub_send(g, p, PRUNE, NULL, 0);
-	gossipsub_on_prune(g, p);
+	send_words(g, p, PRUNE, NULL, 0);
+	on_prune(g, p);
 }
 
-static void gossipsub_on_graft(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void on_graft(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	if (p->in_mesh)
 		return;
-	if (g->in->now < p->backoff || (!p->outbound && gossipsub_count(g, in_mesh) >= setting(g, MESH_HIGH)))
+	if (g->in->now < p->backoff || (!p->outbound && count_peers(g, in_mesh) >= setting(g, MESH_HIGH)))
 		prune(g, p);
 	else
 		add_to_mesh(g, p);
@@ -461,48 +486,48 @@ static void gossipsub_on_graft(const struct gn_gossipsub *g, struct gn_gossipsub
  * A joining member has no mesh in the specification, so its choice ignores the GRAFTs that it has received.
  * It waits for missing subscriptions until its second heartbeat, which is at least a period after its start.
  */
-static void gossipsub_join(const struct gn_gossipsub *g)
+static void join(const struct gossipsub *g)
 {
 	struct gn_gossipsub_head *h = g->head;
 
-	if (h->joined || (!h->heartbeats && gossipsub_count(g, is_subscribed) < h->n_peers))
+	if (h->joined || (!h->heartbeats && count_peers(g, is_subscribed) < h->n_peers))
 		return;
 	h->joined = true;
-	gossipsub_sample(g, setting(g, MESH_DEGREE), is_eligible, graft);
+	sample(g, setting(g, MESH_DEGREE), is_eligible, graft);
 }
 
 /* Prune @n random peers, but no outbound peer that the quota needs. */
-static void shrink(const struct gn_gossipsub *g, uint32_t n)
+static void shrink(const struct gossipsub *g, uint32_t n)
 {
 	while (n--) {
-		const bool above_quota = gossipsub_count(g, outbound_in_mesh) > setting(g, MESH_OUTBOUND);
+		const bool above_quota = count_peers(g, outbound_in_mesh) > setting(g, MESH_OUTBOUND);
 
-		gossipsub_sample(g, 1, above_quota ? in_mesh : inbound_in_mesh, prune);
+		sample(g, 1, above_quota ? in_mesh : inbound_in_mesh, prune);
 	}
 }
 
-static void gossipsub_maintain_mesh(const struct gn_gossipsub *g)
+static void maintain_mesh(const struct gossipsub *g)
 {
-	gossipsub_join(g);
+	join(g);
 	if (!g->head->joined)
 		return;
-	const uint32_t degree = gossipsub_count(g, in_mesh);
+	const uint32_t degree = count_peers(g, in_mesh);
 
 	if (degree < setting(g, MESH_LOW))
-		gossipsub_sample(g, setting(g, MESH_DEGREE) - degree, is_candidate, graft);
+		sample(g, setting(g, MESH_DEGREE) - degree, is_candidate, graft);
 	else if (degree > setting(g, MESH_HIGH))
 		shrink(g, degree - setting(g, MESH_DEGREE));
-	const uint32_t outbound = gossipsub_count(g, outbound_in_mesh);
+	const uint32_t outbound = count_peers(g, outbound_in_mesh);
 
 	if (outbound < setting(g, MESH_OUTBOUND))
-		gossipsub_sample(g, setting(g, MESH_OUTBOUND) - outbound, is_outbound_candidate, graft);
+		sample(g, setting(g, MESH_OUTBOUND) - outbound, is_outbound_candidate, graft);
 }
 
 /*
- * Validates, forwards and caches events, and handles IHAVE, IWANT and IDONTWANT.
+ * ---- the cache ----
  *
  * Every validation takes the same time, so events enter the cache in the order of their arrival. The cache
- * is therefore the end of the validated part of gn_gossipsub.seen, and needs no work at a heartbeat.
+ * is therefore the end of the validated part of gossipsub.seen, and needs no work at a heartbeat.
  */
 
 /* The limits of go-libp2p-pubsub. Its limit of 5000 event numbers per peer and heartbeat needs no check,
@@ -514,20 +539,20 @@ enum {
 	ANSWERS_MAX = 3, /* to the IWANTs of one peer for one event */
 };
 
-static struct gn_gossipsub_event *event_at(const struct gn_gossipsub *g, uint32_t event)
+static struct gn_gossipsub_event *event_at(const struct gossipsub *g, uint32_t event)
 {
 	return gn_rumors_extra(g->rumors, event);
 }
 
 /* Return true if @event is in one of the newest @windows of the cache. */
-static bool is_cached(const struct gn_gossipsub *g, uint32_t event, uint32_t windows)
+static bool is_cached(const struct gossipsub *g, uint32_t event, uint32_t windows)
 {
 	const struct gn_gossipsub_event *e = event_at(g, event);
 
 	return e->validated && g->head->heartbeats - e->window < windows;
 }
 
-static bool is_unwanted(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p, uint32_t event)
+static bool is_unwanted(const struct gossipsub *g, const struct gn_gossipsub_peer *p, uint32_t event)
 {
 	return g->head->heartbeats < marks_of(g, p)[event].unwanted_until;
 }
@@ -535,7 +560,7 @@ static bool is_unwanted(const struct gn_gossipsub *g, const struct gn_gossipsub_
 /* ---- events ---- */
 
 /* Start to validate a new event with a payload of @size bytes. @source is NULL for the member's own event. */
-static void validate(const struct gn_gossipsub *g, uint32_t event, size_t size,
+static void validate(const struct gossipsub *g, uint32_t event, size_t size,
 		     const struct gn_gossipsub_peer *source)
 {
 	const uint64_t delay = (uint64_t)g->cluster->parameters[VALIDATION];
@@ -546,12 +571,12 @@ static void validate(const struct gn_gossipsub *g, uint32_t event, size_t size,
 		return;
 	for (uint32_t i = 0; i < g->head->n_peers; i++) {
 		if (g->peers[i].in_mesh && &g->peers[i] != source)
-			gossipsub_send(g, &g->peers[i], IDONTWANT, &event, 1);
+			send_words(g, &g->peers[i], IDONTWANT, &event, 1);
 	}
 }
 
 /* Return: 0, or -1 if the event exceeds the cluster's limits. */
-static int gossipsub_publish(const struct gn_gossipsub *g)
+static int publish(const struct gossipsub *g)
 {
 	const struct gn_input *in = g->in;
 	const bool is_new = in->event < g->cluster->max_events && !gn_rumors_knows(g->rumors, in->event);
@@ -563,8 +588,8 @@ static int gossipsub_publish(const struct gn_gossipsub *g)
 	return 0;
 }
 
-static void gossipsub_on_message(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p,
-				 const struct gn_gossipsub_rpc *rpc)
+static void on_message(const struct gossipsub *g, const struct gn_gossipsub_peer *p,
+		       const struct gn_gossipsub_rpc *rpc)
 {
 	marks_of(g, p)[rpc->record.event].has = true;
 	if (gn_take_record(g->rumors, g->in, g->out, &rpc->header, &rpc->record))
@@ -572,14 +597,14 @@ static void gossipsub_on_message(const struct gn_gossipsub *g, const struct gn_g
 }
 
 /* Return the time at which the next validation ends, or GN_NO_DEADLINE. */
-static uint64_t gossipsub_next_valid(const struct gn_gossipsub *g)
+static uint64_t next_valid(const struct gossipsub *g)
 {
 	const struct gn_gossipsub_head *h = g->head;
 
 	return h->n_validated < h->n_seen ? event_at(g, g->seen[h->n_validated])->valid_at : GN_NO_DEADLINE;
 }
 
-static void forward(const struct gn_gossipsub *g, uint32_t event)
+static void forward(const struct gossipsub *g, uint32_t event)
 {
 	const struct gn_rumor *rumor = gn_rumors_at(g->rumors, event);
 	const bool floods = !rumor->hop && setting(g, FLOOD_PUBLISH);
@@ -589,14 +614,14 @@ static void forward(const struct gn_gossipsub *g, uint32_t event)
 
 		if ((floods ? p->subscribed : p->in_mesh) && p->member != rumor->origin &&
 		    !marks_of(g, p)[event].has && !is_unwanted(g, p, event))
-			gossipsub_send_event(g, p, event);
+			send_event(g, p, event);
 	}
 }
 
 /* Cache and forward the events whose validation has ended. */
-static void gossipsub_forward(const struct gn_gossipsub *g)
+static void forward_valid(const struct gossipsub *g)
 {
-	while (gossipsub_next_valid(g) <= g->in->now) {
+	while (next_valid(g) <= g->in->now) {
 		const uint32_t event = g->seen[g->head->n_validated++];
 
 		event_at(g, event)->validated = true;
@@ -605,7 +630,7 @@ static void gossipsub_forward(const struct gn_gossipsub *g)
 	}
 }
 
-static void gossipsub_on_idontwant(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p, uint32_t event)
+static void on_idontwant(const struct gossipsub *g, struct gn_gossipsub_peer *p, uint32_t event)
 {
 	if (p->idontwants == IDONTWANTS_MAX)
 		return;
@@ -618,13 +643,13 @@ static void gossipsub_on_idontwant(const struct gn_gossipsub *g, struct gn_gossi
 /* ---- gossip ---- */
 
 /* Return true if the last of the first @n events that the member has seen is in a gossip window. */
-static bool is_gossip(const struct gn_gossipsub *g, uint32_t n)
+static bool is_gossip(const struct gossipsub *g, uint32_t n)
 {
 	return n && is_cached(g, g->seen[n - 1], setting(g, GOSSIP_WINDOWS));
 }
 
 /* Send IHAVE for the events in the gossip windows, if there are any. */
-static void gossipsub_announce(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p)
+static void announce(const struct gossipsub *g, struct gn_gossipsub_peer *p)
 {
 	uint32_t first = g->head->n_validated;
 
@@ -633,18 +658,18 @@ static void gossipsub_announce(const struct gn_gossipsub *g, struct gn_gossipsub
 
 		while (end - first < RPC_WORDS_MAX && is_gossip(g, first))
 			first--;
-		gossipsub_send(g, p, IHAVE, &g->seen[first], end - first);
+		send_words(g, p, IHAVE, &g->seen[first], end - first);
 	}
 }
 
-static bool is_outside_mesh(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p)
+static bool is_outside_mesh(const struct gossipsub *g, const struct gn_gossipsub_peer *p)
 {
 	(void)g;
 	return p->subscribed && !p->in_mesh;
 }
 
 /* Emit the gossip of a heartbeat, and reset the limits on control messages. */
-static void gossipsub_gossip(const struct gn_gossipsub *g)
+static void gossip(const struct gossipsub *g)
 {
 	for (uint32_t i = 0; i < g->head->n_peers; i++) {
 		g->peers[i].ihaves = 0;
@@ -652,16 +677,16 @@ static void gossipsub_gossip(const struct gn_gossipsub *g)
 	}
 	if (!is_gossip(g, g->head->n_validated))
 		return;
-	const uint64_t outside = gossipsub_count(g, is_outside_mesh);
+	const uint64_t outside = count_peers(g, is_outside_mesh);
 	const uint32_t share = (uint32_t)(outside * setting(g, GOSSIP_FACTOR) / 1000000);
 	const uint32_t least = setting(g, GOSSIP_DEGREE);
 
-	gossipsub_sample(g, share > least ? share : least, is_outside_mesh, gossipsub_announce);
+	sample(g, share > least ? share : least, is_outside_mesh, announce);
 }
 
 /* Like go-libp2p-pubsub, a member asks every peer that announces an event until a copy has arrived. */
-static void gossipsub_on_ihave(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p,
-			       const struct gn_gossipsub_rpc *rpc)
+static void on_ihave(const struct gossipsub *g, struct gn_gossipsub_peer *p,
+		     const struct gn_gossipsub_rpc *rpc)
 {
 	uint32_t wanted[RPC_WORDS_MAX], n = 0;
 
@@ -673,11 +698,11 @@ static void gossipsub_on_ihave(const struct gn_gossipsub *g, struct gn_gossipsub
 			wanted[n++] = rpc->words[i];
 	}
 	if (n)
-		gossipsub_send(g, p, IWANT, wanted, n);
+		send_words(g, p, IWANT, wanted, n);
 }
 
-static void gossipsub_on_iwant(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p,
-			       const struct gn_gossipsub_rpc *rpc)
+static void on_iwant(const struct gossipsub *g, const struct gn_gossipsub_peer *p,
+		     const struct gn_gossipsub_rpc *rpc)
 {
 	for (uint32_t i = 0; i < rpc->n_words; i++) {
 		const uint32_t event = rpc->words[i];
@@ -686,7 +711,7 @@ static void gossipsub_on_iwant(const struct gn_gossipsub *g, const struct gn_gos
 		if (is_cached(g, event, setting(g, CACHE_WINDOWS)) && !is_unwanted(g, p, event) &&
 		    mark->answers < ANSWERS_MAX) {
 			mark->answers++;
-			gossipsub_send_event(g, p, event);
+			send_event(g, p, event);
 		}
 	}
 }
@@ -777,10 +802,10 @@ static void sizes(const struct gn_cluster *c, struct gn_sizes *ret)
 	uint32_t n_peers;
 
 	*ret = (struct gn_sizes){ .head = sizeof(struct gn_gossipsub_head) };
-	if (!gossipsub_max_peers(c, &n_peers)) /* prepare() reports this */
+	if (!most_peers(c, &n_peers)) /* prepare() reports this */
 		return;
 	ret->body = (lay_out(c, n_peers).end + 7) / 8 * 8;
-	ret->shared = gossipsub_connections_size(c);
+	ret->shared = connections_size(c);
 }
 
 static bool is_default(const int64_t *v, unsigned parameter)
@@ -817,38 +842,38 @@ static const char *prepare(const struct gn_cluster *c, void *shared)
 		return "the key `memory` does not apply, because members forward to their mesh; remove it";
 	if (c->clock != GN_CLOCK_PERIODIC)
 		return "the key `clock` does not apply, because heartbeats are always periodic; remove it";
-	if (!gossipsub_max_peers(c, &n_peers))
+	if (!most_peers(c, &n_peers))
 		return "the overlay is too large: the limits are 1048576 members, and 8388608 for the members "
 		       "times the largest number of peers; use fewer members or a sparser overlay, such as k-out";
-	gossipsub_connect(c, shared);
+	connect_members(c, shared);
 	return check_parameters(c->parameters);
 }
 
 /* ---- inputs ---- */
 
-static void start(const struct gn_gossipsub *g)
+static void start(const struct gossipsub *g)
 {
 	g->head->next_heartbeat = gn_first_round(g->cluster, g->in);
-	gossipsub_list_peers(g);
-	gossipsub_subscribe(g);
+	list_peers(g);
+	subscribe(g);
 }
 
-static void heartbeat(const struct gn_gossipsub *g)
+static void heartbeat(const struct gossipsub *g)
 {
 	struct gn_gossipsub_head *h = g->head;
 	const uint64_t period = g->cluster->period;
 
-	gossipsub_redial(g);
-	gossipsub_maintain_mesh(g);
-	gossipsub_gossip(g);
+	redial(g);
+	maintain_mesh(g);
+	gossip(g);
 	h->heartbeats++; /* shifts the cache */
 	/* A member that was paused skips the heartbeats that it missed. */
 	h->next_heartbeat = g->in->now + period - (g->in->now - h->next_heartbeat) % period;
 }
 
-static int receive(const struct gn_gossipsub *g)
+static int receive(const struct gossipsub *g)
 {
-	struct gn_gossipsub_peer *p = gossipsub_find(g, g->in->from);
+	struct gn_gossipsub_peer *p = find_peer(g, g->in->from);
 	struct gn_gossipsub_rpc rpc;
 
 	if (!p || gn_gossipsub_parse(g->cluster, g->in, &rpc))
@@ -859,49 +884,49 @@ static int receive(const struct gn_gossipsub *g)
 		return 0;
 	switch (kind) {
 	case MESSAGE:
-		gossipsub_on_message(g, p, &rpc);
+		on_message(g, p, &rpc);
 		break;
 	case SUBSCRIBE:
-		gossipsub_on_subscribe(g, p, rpc.words);
+		on_subscribe(g, p, rpc.words);
 		break;
 	case GRAFT:
-		gossipsub_on_graft(g, p);
+		on_graft(g, p);
 		break;
 	case PRUNE:
-		gossipsub_on_prune(g, p);
+		on_prune(g, p);
 		break;
 	case IHAVE:
-		gossipsub_on_ihave(g, p, &rpc);
+		on_ihave(g, p, &rpc);
 		break;
 	case IWANT:
-		gossipsub_on_iwant(g, p, &rpc);
+		on_iwant(g, p, &rpc);
 		break;
 	case IDONTWANT:
-		gossipsub_on_idontwant(g, p, rpc.words[0]);
+		on_idontwant(g, p, rpc.words[0]);
 		break;
 	}
 	return 0;
 }
 
-static int handle_input(const struct gn_gossipsub *g)
+static int handle_input(const struct gossipsub *g)
 {
 	const struct gn_input *in = g->in;
 
 	if (in->type == GN_DATAGRAM)
 		return receive(g);
 	if (in->type == GN_PUBLISH)
-		return gossipsub_publish(g);
+		return publish(g);
 	if (in->type == GN_START) {
 		start(g);
 	} else if (in->type == GN_TIMER) {
-		gossipsub_forward(g);
+		forward_valid(g);
 		if (g->head->next_heartbeat <= in->now)
 			heartbeat(g);
 	} else if (in->type == GN_DISCONNECTED) {
-		struct gn_gossipsub_peer *p = gossipsub_find(g, in->from);
+		struct gn_gossipsub_peer *p = find_peer(g, in->from);
 
 		if (p)
-			gossipsub_on_disconnect(g, p);
+			on_disconnect(g, p);
 	}
 	return 0;
 }
@@ -913,9 +938,9 @@ static int step(const struct gn_cluster *c, void *head, void *body, const struct
 	uint8_t *bytes = body;
 
 	if (in->type == GN_START)
-		h->n_peers = gossipsub_n_peers(c, in->self);
+		h->n_peers = n_peers_of(c, in->self);
 	const struct layout l = lay_out(c, h->n_peers);
-	const struct gn_gossipsub g = {
+	const struct gossipsub g = {
 		.cluster = c,
 		.in = in,
 		.out = out,
@@ -928,7 +953,7 @@ static int step(const struct gn_cluster *c, void *head, void *body, const struct
 
 	if (handle_input(&g))
 		return -1;
-	const uint64_t valid = gossipsub_next_valid(&g);
+	const uint64_t valid = next_valid(&g);
 
 	*deadline = valid < h->next_heartbeat ? valid : h->next_heartbeat;
 	return 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The parameters, the messages and the state of a GossipSub member, and the parser of its messages. */
+/* The parameters, messages and state of a GossipSub member, which gossipsub.c shares with its tests. */
 #ifndef GN_PROTO_GOSSIPSUB_GOSSIPSUB_H
 #define GN_PROTO_GOSSIPSUB_GOSSIPSUB_H
 
@@ -79,37 +79,9 @@ struct gn_gossipsub_head {
 	uint64_t next_heartbeat;
 	uint32_t heartbeats;
 	uint32_t n_peers;
-	uint32_t n_seen, n_validated; /* lengths of two prefixes of gn_gossipsub.seen */
+	uint32_t n_seen, n_validated; /* lengths of two prefixes of gossipsub.seen */
 	bool joined;
 };
-
-/* A member during one step. */
-struct gn_gossipsub {
-	const struct gn_cluster *cluster;
-	const struct gn_input *in;
-	const struct gn_output *out;
-	struct gn_gossipsub_head *head;
-	struct gn_rumors rumors;
-	struct gn_gossipsub_peer *peers; /* sorted by member */
-	uint32_t *seen;			 /* the known events, in the order of their arrival */
-	struct gn_gossipsub_mark *marks; /* max_events for each peer */
-};
-
-typedef bool gn_gossipsub_filter(const struct gn_gossipsub *g, const struct gn_gossipsub_peer *p);
-typedef void gn_gossipsub_action(const struct gn_gossipsub *g, struct gn_gossipsub_peer *p);
-
-/* Return the value of a parameter other than a duration. */
-static inline uint32_t setting(const struct gn_gossipsub *g, unsigned parameter)
-{
-	return (uint32_t)g->cluster->parameters[parameter];
-}
-
-/* Return the marks of the peer @p, indexed by event. */
-static inline struct gn_gossipsub_mark *marks_of(const struct gn_gossipsub *g,
-						 const struct gn_gossipsub_peer *p)
-{
-	return g->marks + (size_t)(p - g->peers) * g->cluster->max_events;
-}
 
 /* Parse the untrusted message in @in. Return: 0, or -1 if it is malformed. */
 int gn_gossipsub_parse(const struct gn_cluster *c, const struct gn_input *in, struct gn_gossipsub_rpc *ret);

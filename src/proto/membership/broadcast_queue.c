@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The queue has the order of memberlist's TransmitLimitedQueue: fewest transmissions first, then the
- * largest event that fits, then the newest. As in serf, events learned through push-pull are not queued. */
+/*
+ * The broadcast queue and its push-pull repair. The queue has the order of memberlist's TransmitLimitedQueue:
+ * fewest transmissions first, then the largest event that fits, then the newest. As in serf, events learned
+ * through push-pull are not queued.
+ */
 #include "proto/membership/broadcast_queue.h"
 
 /* Per-event state. */

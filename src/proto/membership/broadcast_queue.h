@@ -58,11 +58,8 @@ void gn_broadcast_receive(struct gn_broadcast n, const struct gn_input *in, cons
 			  struct gn_wire_datagram *d);
 int gn_broadcast_publish(struct gn_broadcast n, const struct gn_input *in, const struct gn_output *out);
 
-/*
- * Return the time between two push-pull syncs of a member: the configured @interval, lengthened for large
- * clusters like pushPullScale() of hashicorp/memberlist. With GN_CLOCK_ROUNDS it is rounded up to whole
- * rounds.
- */
+/* Return the configured @interval, lengthened for large clusters like pushPullScale() of
+ * hashicorp/memberlist. With GN_CLOCK_ROUNDS it is rounded up to whole rounds. */
 uint64_t gn_push_pull_interval(const struct gn_cluster *c, uint64_t interval);
 /* Return the time of a member's first push-pull sync. It comes after a random delay of up to @interval,
  * which staggers the members, plus one gn_push_pull_interval(). */

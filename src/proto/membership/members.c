@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * What a member believes about the others: the member table, the suspicion timeouts, and the updates that it
- * piggybacks on its messages.
+ * piggybacks on every datagram. Each update is sent a limited number of times: those with the fewest
+ * transmissions first, and among equals the newest.
  *
  * In the member table, a higher incarnation number wins; within one incarnation, left overrides dead, dead
  * overrides suspected, and suspected overrides alive. Members that have received the same updates, in any
@@ -18,16 +19,22 @@
 #include "proto/membership/membership.h"
 #include "util/heap.h"
 
-/* Suspicion timeouts, kept in a min-heap by expiry time. Each subject's table entry stores its heap index. */
+/* ---- suspicion timeouts: a min-heap by expiry time; each subject's table entry stores its index ---- */
 
-GN_DEFINE_HEAP(suspicions, struct gn_member *, struct gn_suspicion, *gn_suspicion_at(h, (uint32_t)i),
+static inline struct gn_suspicion *suspicion_at(const struct gn_member *m, uint32_t place)
+{
+	return place < GN_INLINE_ENTRIES ? &m->own->suspicions[place]
+					 : &m->suspicions[place - GN_INLINE_ENTRIES];
+}
+
+GN_DEFINE_HEAP(suspicions, struct gn_member *, struct gn_suspicion, *suspicion_at(h, (uint32_t)i),
 	       a->expires < b->expires,
 	       gn_entry_of(h, suspicions_at(h, i)->subject)->suspicion = (uint32_t)i + 1)
 
 /* Store @s at heap index @index and sift it up or down. */
 static void sift(struct gn_member *m, uint32_t index, struct gn_suspicion s)
 {
-	if (index && gn_suspicion_at(m, (index - 1) / 2)->expires > s.expires)
+	if (index && suspicion_at(m, (index - 1) / 2)->expires > s.expires)
 		suspicions_up(m, index, s);
 	else
 		suspicions_down(m, m->own->n_suspicions, index, s);
@@ -90,7 +97,7 @@ static void suspicion_begin(struct gn_member *m, uint32_t subject, uint32_t from
 static bool suspicion_confirm(struct gn_member *m, uint32_t subject, uint32_t from)
 {
 	const uint32_t index = gn_entry_of(m, subject)->suspicion - 1;
-	struct gn_suspicion s = *gn_suspicion_at(m, index);
+	struct gn_suspicion s = *suspicion_at(m, index);
 
 	if (s.n_accusers > s.expected)
 		return false;
@@ -110,11 +117,8 @@ static void suspicion_end(struct gn_member *m, uint32_t subject)
 
 	gn_entry_of(m, subject)->suspicion = 0;
 	if (index != --m->own->n_suspicions)
-		sift(m, index, *gn_suspicion_at(m, m->own->n_suspicions));
+		sift(m, index, *suspicion_at(m, m->own->n_suspicions));
 }
-
-/* Membership updates, which are piggybacked on every datagram. Each update is sent a limited number of
- * times: those with the fewest transmissions first, and among equals the newest. */
 
 enum { ARGUMENT_SIZE = 8, UPDATES_MAX = (GN_DATAGRAM_MAX - GN_WIRE_HEADER - ARGUMENT_SIZE) / GN_UPDATE_SIZE };
 
@@ -184,7 +188,7 @@ static bool updates_are_valid(const struct gn_cluster *c, const uint8_t *at, siz
 static size_t put_update(const struct gn_member *m, uint8_t *at, uint32_t subject)
 {
 	const struct gn_member_entry *e = gn_entry_of(m, subject);
-	const struct gn_suspicion *s = e && e->suspicion ? gn_suspicion_at(m, e->suspicion - 1) : NULL;
+	const struct gn_suspicion *s = e && e->suspicion ? suspicion_at(m, e->suspicion - 1) : NULL;
 
 	put32(at, subject);
 	put32(at + 4, gn_incarnation_of(m, subject));

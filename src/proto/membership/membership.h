@@ -143,8 +143,7 @@ struct gn_member {
 /* Return the number of bytes, a multiple of 8, that the failure detector needs in each member's `head`
  * state block in addition to struct gn_membership. */
 size_t gn_membership_head(const struct gn_swim_config *w);
-/* Return the number of bytes, a multiple of 8, that the failure detector needs in each member's `body`
- * state block. */
+/* Return the bytes, a multiple of 8, that the failure detector needs in each member's body. */
 size_t gn_membership_body(const struct gn_cluster *c);
 /*
  * Check that failure detection supports the configuration: at most GN_MEMBERSHIP_MAX members, no overlay,
@@ -162,11 +161,8 @@ void gn_member_leave(struct gn_member *m);
 /* Handle the received datagram in @m->in, which carries either broadcast events or a failure detector
  * message. Return: 0, or -1 if the datagram is malformed. */
 int gn_member_receive(struct gn_member *m);
-/*
- * Return the time at which the member's timer must fire next: the earliest of the failure detector's
- * timeouts and @other, the next deadline of the calling protocol. @before is the deadline that was set
- * before this step.
- */
+/* Return the earliest of the failure detector's timeouts and @other, the next deadline of the calling
+ * protocol. @before is the deadline that was set before this step. */
 uint64_t gn_member_deadline(const struct gn_member *m, uint64_t other, uint64_t before);
 
 /* ---- members.c ---- */
@@ -217,14 +213,6 @@ struct gn_member_iterator {
 struct gn_member_iterator gn_draw_members(const struct gn_member *m);
 uint32_t gn_draw_next(const struct gn_member *m, struct gn_member_iterator *d, unsigned wanted);
 
-/* ---- members.c: suspicion timeouts ---- */
-
-static inline struct gn_suspicion *gn_suspicion_at(const struct gn_member *m, uint32_t place)
-{
-	return place < GN_INLINE_ENTRIES ? &m->own->suspicions[place]
-					 : &m->suspicions[place - GN_INLINE_ENTRIES];
-}
-
 /* ---- members.c: messages and piggybacked updates ---- */
 
 enum gn_member_kind {
@@ -269,11 +257,8 @@ struct gn_member_update gn_read_update(const uint8_t *at);
 /* ---- probe.c ---- */
 
 void gn_ping_act(struct gn_member *m);
-/*
- * Handle a received datagram @d of the failure detector's probing: a ping, ack, indirect ping request,
- * nack or emulated TCP handshake. @argument is the message's 8-byte argument, such as the target of an
- * indirect ping.
- */
+/* Handle a ping, ack, indirect ping request, nack or emulated TCP handshake. @argument is that of the
+ * message, such as the target of an indirect ping. */
 void gn_ping_receive(struct gn_member *m, const struct gn_wire_datagram *d, uint64_t argument);
 
 /* ---- sync.c ---- */
@@ -289,10 +274,9 @@ void gn_join(struct gn_member *m);
 uint8_t gn_join_sync_count(const struct gn_member *m);
 void gn_sync_receive(struct gn_member *m, const struct gn_wire_datagram *d, uint64_t argument);
 
-/* Implement gn_piggyback() for the protocol memberlist. */
+/* The implementations of gn_piggyback(). */
 void gn_memberlist_piggyback(const struct gn_cluster *c, void *head, void *body, const struct gn_input *in,
 			     const struct gn_output *out);
-/* Implement gn_piggyback() for the SWIM protocol. */
 void gn_swim_piggyback(const struct gn_cluster *c, void *head, void *body, const struct gn_input *in,
 		       const struct gn_output *out);
 

@@ -15,7 +15,6 @@
 #include "topo/container.h"
 #include "util/arena.h"
 #include "util/log.h"
-#include "util/text.h"
 
 #define VOLUME "/var/lib/gossipnet"
 

@@ -9,7 +9,6 @@
 #include "image/cache.h"
 #include "image/manifest.h"
 #include "live/node/container/container.h"
-#include "util/text.h"
 
 enum { PIECE_SIZE = 1 << 20, PACKET_SIZE = 32 << 10 };
 

@@ -7,7 +7,6 @@
 #include "report/html_template.h"
 #include "report/json.h"
 #include "util/save.h"
-#include "util/text.h"
 
 struct report_data {
 	const struct gn_comparison *c;

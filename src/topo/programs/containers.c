@@ -10,7 +10,7 @@
 #include "config/scalar.h"
 #include "topo/programs/programs.h"
 #include "util/privileges.h"
-#include "util/text.h"
+#include "util/words.h"
 
 /* ---- paths of this machine ---- */
 

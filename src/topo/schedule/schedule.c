@@ -6,7 +6,6 @@
 
 #include "topo/schedule/partitions.h"
 #include "topo/schedule/selectors.h"
-#include "util/text.h"
 
 void gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 {

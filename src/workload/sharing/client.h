@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The thread-safe HTTP client of the file-sharing workload, based on libcurl. It uses plain HTTP, without
- * proxies or redirects. The workload "fetch" uses it to download a shared file.
- */
+/* The thread-safe HTTP client of the file-sharing workload, based on libcurl. It uses plain HTTP, without
+ * proxies or redirects. */
 #ifndef GN_WORKLOAD_SHARING_CLIENT_H
 #define GN_WORKLOAD_SHARING_CLIENT_H
 
@@ -44,5 +42,9 @@ struct gn_share_client_request {
  * Return: 0, -ENOENT for status 404, -EPROTO for another error status, or -EIO if there was no response.
  */
 int gn_share_request_json(const struct gn_share_client_request *call, json_t **ret, struct gn_err *err);
+
+/* Likewise, but write the response to @f, and return -EFBIG if it exceeds @max bytes. The timeout applies
+ * only to connecting and to stalls. */
+int gn_share_download(const struct gn_share_client_request *call, FILE *f, uint64_t max, struct gn_err *err);
 
 #endif

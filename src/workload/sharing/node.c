@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The workload "node": indexes the files of a directory, serves them over HTTP, and keeps them registered
- * with a supernode.
- */
+/* The workload "node": serves the regular files of a directory tree over HTTP, and keeps them registered with
+ * a supernode. It skips hidden files and follows no symbolic link. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdatomic.h>
@@ -13,11 +11,9 @@
 #include "util/printable.h"
 #include "util/walk.h"
 #include "workload/sharing/client.h"
-#include "workload/sharing/hash.h"
 #include "workload/sharing/server.h"
 
-/* The index of the files that a file-sharing node offers: all regular files in its directory tree, except
- * hidden files. Symbolic links are not followed. */
+/* ---- the index of files ---- */
 
 struct resource {
 	char *name; /* path relative to the shared directory */

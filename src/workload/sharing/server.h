@@ -9,7 +9,6 @@
 #include "workload/common/app.h"
 #include "workload/sharing/hash.h"
 #include "util/http_server.h"
-#include "util/ip.h"
 
 struct gn_share_request {
 	struct gn_ip from;

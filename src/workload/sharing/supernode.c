@@ -1,19 +1,24 @@
 /* SPDX-License-Identifier: MIT */
-/* The workload "supernode": an index of shared files that serves nodes over HTTP and other supernodes by
- * multicast. */
+/*
+ * The workload "supernode": an index of shared files that serves nodes over HTTP and other supernodes by
+ * multicast. Nodes that fail their health checks are removed.
+ *
+ * To find a file, a supernode multicasts a query with its hash. Datagrams can be lost, so it repeats the
+ * query until a "found" reply arrives or the timeout expires. That reply has only a URL and no field that
+ * identifies the query. This implementation puts the hash into its URLs, but others may not. A reply without
+ * a hash is therefore kept as a possible answer to every pending query, until the same supernode replies "not
+ * found" to that query.
+ */
 #include <jansson.h>
 #include <string.h>
 #include <sys/queue.h>
 #include <sys/resource.h>
 
 #include "workload/sharing/client.h"
-#include "workload/sharing/hash.h"
 #include "workload/sharing/multicast.h"
 #include "workload/sharing/server.h"
-#include "workload/common/app.h"
 
-/* The thread-safe registry in which an index server (supernode) of the file-sharing workload records the
- * sharing nodes and their files. Nodes that fail their health checks are removed. */
+/* ---- the thread-safe registry of nodes and their files ---- */
 
 enum { LOCATIONS_MAX = 16 }; /* URLs that one supernode returns for a file */
 
@@ -88,14 +93,8 @@ static json_t *describe(const struct registry_node *node)
 	return json_pack("{sssI}", "node", node->at.text, "resources", (json_int_t)node->n);
 }
 
-/**
- * registry_put() - register the file-sharing node at the address @at, replacing its previous list of
- * files.
- * @hashes: the SHA-256 hashes of the node's @n files, allocated with malloc(); the registry takes
- * ownership.
- *
- * Return: a JSON description of the registered node, or NULL if the registry is full.
- */
+/* Register the node at @at, replacing its previous files. The registry takes ownership of the @n @hashes.
+ * Return: a JSON description of the node, or NULL if the registry is full. */
 static json_t *registry_put(struct registry *r, const struct gn_authority *at, struct gn_sha256 *hashes,
 			    size_t n)
 {
@@ -144,15 +143,7 @@ static json_t *registry_locate(struct registry *r, const struct gn_sha256 *hash)
 	return list;
 }
 
-/*
- * File search among the index servers (supernodes) of the file-sharing workload. A supernode multicasts a
- * query with the file's hash. Datagrams can be lost, so it repeats the query until a "found" reply arrives
- * or the timeout expires.
- *
- * A "found" reply has only a URL and no field that identifies the query. This implementation puts the hash
- * into its URLs, but others may not. A reply without a hash is therefore kept as a possible answer to
- * every pending query, until the same supernode replies "not found" to that query.
- */
+/* ---- searches by multicast ---- */
 
 struct searches {
 	struct gn_multicast *group;
@@ -212,8 +203,7 @@ static void add_denial(struct query *q, const char *supernode)
 	}
 }
 
-/* Deliver @m, a reply to a multicast file search, to the search_group() calls that are waiting for replies in
- * other threads. */
+/* Deliver @m to the search_group() calls that are waiting for replies in other threads. */
 static void deliver_reply(struct searches *s, const struct gn_share_message *m)
 {
 	GN_LOCK_GUARD(&s->lock);
@@ -293,12 +283,10 @@ static void conclude(struct query *q)
 	json_decref(q->denials);
 }
 
-/**
- * search_group() - ask the other index servers (supernodes) by multicast where to download the files with the
- * given @hashes. This takes at most twice @s->timeout.
- * @n: the number of hashes, at most GN_SEARCH_MAX.
- * @all: collect replies until the timeout, instead of stopping at the first location of each file.
- * @locations: one JSON array per hash, to which the URLs found are appended.
+/*
+ * Ask the other supernodes for @n files, at most GN_SEARCH_MAX, and append the URLs of each to its array in
+ * @locations. With @all, collect replies until the timeout, instead of stopping at the first location of each
+ * file. This takes at most twice @s->timeout.
  */
 static void search_group(struct searches *s, const struct gn_sha256 *hashes, size_t n, bool all,
 			 json_t **locations)
@@ -320,6 +308,8 @@ static void search_group(struct searches *s, const struct gn_sha256 *hashes, siz
 		conclude(q);
 	}
 }
+
+/* ---- serving ---- */
 
 struct supernode {
 	struct registry registry;

@@ -27,7 +27,7 @@ struct gn_translation {
 	struct gn_yaml *warned; /* a map whose keys identify the warnings given so far */
 };
 
-/* support.c: access to trees. A path is a sequence of keys, separated by dots. All functions accept NULL for
+/* tree.c: access to trees. A path is a sequence of keys, separated by dots. All functions accept NULL for
  * a tree, and return NULL if the value is missing. */
 struct gn_yaml *gn_tree_child(const struct gn_yaml *map, const char *key);
 struct gn_yaml *gn_tree_get(const struct gn_yaml *map, const char *path);
@@ -62,8 +62,7 @@ void gn_compose_check_keys(struct gn_translation *t, const char *scope, const st
 /* Warn at @at, unless the same text has already been reported for that file. */
 void gn_compose_warn(struct gn_translation *t, struct gn_location at, const char *text);
 
-/* support.c: the names of services and nodes. */
-/* Return the service with the name of the first @n bytes of @name, or NULL. */
+/* names.c: return the service with the name of the first @n bytes of @name, or NULL. */
 struct gn_compose_service *gn_compose_find(const struct gn_translation *t, const char *name, size_t n);
 /* Give the node of @s a name that differs from those of the other services and of the regions. */
 void gn_compose_name_node(struct gn_translation *t, struct gn_compose_service *s);

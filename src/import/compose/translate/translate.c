@@ -5,7 +5,6 @@
 
 #include "config/units.h"
 #include "import/compose/translate/internal.h"
-#include "topo/load/load.h"
 
 enum { SERVICES_MAX = 2000 };
 

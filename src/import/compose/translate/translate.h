@@ -2,7 +2,8 @@
 /*
  * Translates Compose projects into the YAML tree of a topology. The nodes of that tree keep the locations of
  * the Compose file, so the errors of planning point there. A Compose file is first read as a topology that
- * has only the key `compose`, so that both ways to name a project share all further steps.
+ * has only the key `compose`, so that both ways to name a project share all further steps. Every Compose
+ * feature is thus a topology key, and planning has a single input.
  */
 #ifndef GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H
 #define GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H

@@ -13,7 +13,6 @@
 #include "live/net/state.h"
 #include "live/netlink/request.h"
 #include "topo/hosts.h"
-#include "util/text.h"
 
 #define CLIENT_VARIABLE "GOSSIPNET_CLIENT"
 #define HOOK		"#!/proc/self/fd/6 dhcp-hook\n" /* descriptor 6 follows HOOK_SOCKET */

@@ -7,7 +7,6 @@
 #include "live/net/state.h"
 #include "topo/ethernet.h"
 #include "topo/graph.h"
-#include "util/text.h"
 
 /* The OSPF adjacencies and FRR configuration of a topology, for one address family. All routers are in
  * area 0. */

@@ -2,7 +2,6 @@
 /* The images that this process has loaded. The processes of a run, and the runs of a study, inherit them. */
 #include "live/node/container/stage.h"
 #include "util/log.h"
-#include "util/text.h"
 
 static struct {
 	struct loaded {

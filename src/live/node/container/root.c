@@ -12,7 +12,6 @@
 #include "live/net/sysctls.h"
 #include "live/node/container/stage.h"
 #include "topo/disk.h"
-#include "util/text.h"
 #include "util/walk.h"
 
 /* If the directory @to is empty, give it the contents, the owner and the mode of the directory @from. */
