@@ -23,8 +23,8 @@ struct gn_live_faults;
 struct gn_fault_support {
 	struct gn_clock_disk_settings **settings; /* by node; NULL for one that is not prepared */
 	struct gn_disks *disks;
-	const _Atomic uint64_t
-		*bypasses; /* by node: the transfers through published ports that crossed no link */
+	/* By node: the transfers through published ports that crossed no link. */
+	const _Atomic uint64_t *bypasses;
 };
 
 struct gn_live_faults_options {

@@ -154,7 +154,7 @@ static int start(struct gn_feature *f, struct gn_err *err)
 /* A capture includes the first packets of DHCP and routing. The coordinator orders its tap in advance. */
 static int start_early(struct gn_feature *f, struct gn_err *err)
 {
-	return gn_is_coordinator(f->t) || (f->t->ethernet && gn_services_daemons(f->t)) ? start(f, err) : 0;
+	return gn_is_coordinator(f->t) || gn_services_daemons(f->t) ? start(f, err) : 0;
 }
 
 static void set_start(struct gn_feature *f)

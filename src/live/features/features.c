@@ -12,9 +12,9 @@
 	X(disk)		\
 	X(intercept)	/* what clock and disk faults share */ \
 	X(containers)	/* after the disks and the settings, which containers mount */ \
-	X(usage)	\
 	X(clients)	\
 	X(capture)	/* after the preparation of the clients, which a capture omits */ \
+	X(usage)	/* after the capture, whose end must not wait for the sampler */ \
 	X(services)	/* after the capture, which includes their first packets */
 /* clang-format on */
 

@@ -39,8 +39,7 @@ struct gn_feature_opening {
 struct gn_feature_type {
 	bool (*is_used)(const struct gn_topology *t);
 
-	/* ---- preparation, on the host; a guest kernel has its own list of features, which skips these steps
-	 * ---- */
+	/* ---- preparation, on the host; the list of features in a guest kernel skips these ---- */
 
 	int (*check_packages)(struct gn_feature *f, struct gn_err *err); /* [nodes] */
 	/* [nodes] The kernel and the shaper have been chosen. */
@@ -71,8 +70,7 @@ struct gn_feature_type {
 	int (*check_health)(struct gn_feature *f, struct gn_err *err);
 	/* [nodes] At each tick. Return before the time @next_fault. */
 	int (*poll)(struct gn_feature *f, gn_time next_fault, struct gn_err *err);
-	/* Return 1 after answering the request @text of the control socket, and 0 if it is not the feature's.
-	 */
+	/* Return 1 after answering the request @text of the control socket, or 0 to pass it on. */
 	int (*answer)(struct gn_feature *f, const char *text, struct gn_acted *ret, struct gn_err *err);
 	/* Return 1 after opening the mount namespace in which `gossipnet exec` must run in @node. */
 	int (*open_mounts)(struct gn_feature *f, uint32_t node, int *ret);

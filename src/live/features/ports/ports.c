@@ -476,14 +476,15 @@ static int start_processes(struct gn_ports *p, const struct gn_network *net, str
 }
 
 /* If the processes cannot start, the run continues without its ports. */
-static int start(struct gn_feature *f, struct gn_err *err)
+static int start(struct gn_feature *f, struct gn_err *err GN_UNUSED)
 {
 	struct gn_ports *p = f->state;
+	struct gn_err why;
 
 	if (!p || !p->bound.n)
 		return 0;
-	if (start_processes(p, f->e->net, err) < 0) {
-		gn_emulation_error(f->e, err->text);
+	if (start_processes(p, f->e->net, &why) < 0) {
+		gn_emulation_error(f->e, why.text);
 		return 0;
 	}
 	for (char *rest = p->text, *line; (line = strsep(&rest, "\n")) && *line;) {

@@ -28,10 +28,6 @@ struct gn_udhcpc {
 	int hooks;  /* the sending end of @leases, which udhcpc's hook processes inherit */
 	int self;   /* the gossipnet executable */
 };
-#define GN_UDHCPC_NONE     \
-	{                  \
-		-1, -1, -1 \
-	}
 
 int gn_udhcpc_open(struct gn_udhcpc *u, struct gn_err *err);
 void gn_udhcpc_close(struct gn_udhcpc *u);

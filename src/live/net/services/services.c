@@ -139,12 +139,12 @@ static void on_lease(struct gn_descriptor *d)
 
 void gn_services_record(struct gn_services *s, struct gn_store *store)
 {
-	if (s && s->has_unrecorded_exit) {
+	if (s->has_unrecorded_exit) {
 		s->has_unrecorded_exit = false;
 		gn_store_gap(store, (struct gn_gap){ GN_GAP_NAME_SERVER, GN_GAP_UNTIMED, GN_NONE,
 						     .subject = "the name server of the networks" });
 	}
-	for (uint32_t i = 0; s && i < s->n_clients; i++) {
+	for (uint32_t i = 0; i < s->n_clients; i++) {
 		struct client *c = &s->clients[i];
 
 		if (!c->lease.ip || c->lease.ip == c->recorded)
@@ -299,7 +299,7 @@ int gn_services_start(const struct gn_services_options *o, struct gn_services **
 {
 	struct gn_services *s = gn_alloc(1, sizeof(*s));
 
-	*s = (struct gn_services){ .o = *o, .t = o->topology, .udhcpc = GN_UDHCPC_NONE };
+	*s = (struct gn_services){ .o = *o, .t = o->topology, .udhcpc = { -1, -1, -1 } };
 	s->dns_exit = (struct gn_descriptor){ .fd = -1, .on_ready = on_dns_exit, .context = s };
 	s->name_servers = gn_alloc(count_servers(s->t), sizeof(*s->name_servers));
 	s->clients = gn_alloc(count_clients(s->t), sizeof(*s->clients));
@@ -312,10 +312,10 @@ int gn_services_start(const struct gn_services_options *o, struct gn_services **
 	return r;
 }
 
-struct gn_services *gn_services_free(struct gn_services *s)
+void gn_services_free(struct gn_services *s)
 {
 	if (!s)
-		return NULL;
+		return;
 	gn_descriptor_watch(s->o.loop, &s->leases, 0);
 	gn_descriptor_watch(s->o.loop, &s->dns_exit, 0);
 	gn_close_p(&s->dns_exit.fd);
@@ -324,5 +324,4 @@ struct gn_services *gn_services_free(struct gn_services *s)
 	free(s->name_servers);
 	free(s->clients);
 	free(s);
-	return NULL;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* DHCP, DNS and OSPF in a live run: starts their daemons before the run begins, and applies DHCP leases as
- * they change. */
+/*
+ * DHCP, DNS and OSPF in a live run of an Ethernet topology: starts their daemons, and applies DHCP leases as
+ * they change. Time zero waits until the leases are assigned and the routes are known, so a capture shows the
+ * earlier packets at negative times.
+ */
 #ifndef GN_LIVE_NET_SERVICES_SERVICES_H
 #define GN_LIVE_NET_SERVICES_SERVICES_H
 
@@ -20,10 +23,9 @@ uint32_t gn_services_daemons(const struct gn_topology *t);
 /* Return the estimated memory use, in bytes, of the service daemons that the local nodes need. */
 uint64_t gn_services_memory(const struct gn_topology *t);
 
-/* The inputs for starting a network's DHCP, DNS and OSPF daemons. All pointers are borrowed until
- * gn_services_free(). */
+/* All pointers are borrowed until gn_services_free(). */
 struct gn_services_options {
-	const struct gn_topology *topology; /* must be an Ethernet topology */
+	const struct gn_topology *topology;
 	struct gn_network *network;
 	struct gn_event_loop *loop;
 	const struct gn_cancel_check *cancel; /* must run @loop while it waits */
@@ -37,10 +39,10 @@ struct gn_services_options {
 int gn_services_start(const struct gn_services_options *o, struct gn_services **ret, struct gn_err *err);
 
 /* Write the new DHCP leases of the local nodes to the database table `address`, and a gap if the name
- * server has exited. @s may be NULL. */
+ * server has exited. */
 void gn_services_record(struct gn_services *s, struct gn_store *store);
 
-/* Free the state of the network's DHCP, DNS and OSPF services. @s may be NULL. */
-struct gn_services *gn_services_free(struct gn_services *s);
+/* @s may be NULL. */
+void gn_services_free(struct gn_services *s);
 
 #endif
