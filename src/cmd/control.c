@@ -22,7 +22,7 @@
 #include "util/log.h"
 #include "util/save.h"
 
-/* The commands that change a running network: `gossipnet fault`, `set` and `publish`. */
+/* ---- fault, set and publish ---- */
 
 /* Warn about each rate in an argument such as rate=10Mbps or "a_to_b={rate: 10Mbps}". */
 static void warn_of_rates(const char *argument)
@@ -92,7 +92,7 @@ int cmd_act(const struct gn_options *o, int argc, char **argv, struct gn_err *er
 	return r;
 }
 
-/* `gossipnet exec`: run a command inside one or more nodes of a running network. */
+/* ---- exec ---- */
 
 int cmd_exec(const struct gn_options *o, int argc, char **argv, struct gn_err *err)
 {
@@ -114,7 +114,7 @@ int cmd_exec(const struct gn_options *o, int argc, char **argv, struct gn_err *e
 	return gn_exec_many(argv[1], &nodes, command, err);
 }
 
-/* `gossipnet probe`: measure delay, loss and throughput between two nodes of a running network. */
+/* ---- probe ---- */
 
 enum { SIZE_DEFAULT = 64 };
 
@@ -223,7 +223,7 @@ int cmd_probe(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 	return 0;
 }
 
-/* `gossipnet capture`: capture packets of a running network into a pcapng file or a pipe. */
+/* ---- capture ---- */
 
 /* Write @text as the inside of a single-quoted YAML string. */
 static void write_quoted(FILE *f, const char *text)

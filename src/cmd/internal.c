@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The internal commands, which gossipnet starts itself: `guest`, `dhcp-hook`, `capture-node`, `probe-node`
- * and `batch`.
- */
+/* The entry points of the internal commands, which gossipnet starts itself. */
 #include <string.h>
 
 #include "cmd/cmd.h"
@@ -13,37 +10,32 @@
 #include "remote/batch/spool.h"
 #include "util/version.h"
 
-/* `gossipnet guest`: the internal command that runs a topology inside the User-Mode Linux guest kernel. */
-
+/* The command that runs a topology inside the User-Mode Linux guest kernel. */
 int cmd_guest(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char **argv GN_UNUSED,
 	      struct gn_err *err)
 {
 	return gn_live_run_as_guest(err);
 }
 
-/* `gossipnet dhcp-hook`: the internal command that the DHCP client udhcpc calls when a lease changes. */
-
+/* The command that the DHCP client udhcpc calls when a lease changes. */
 int cmd_dhcp_hook(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	return gn_udhcpc_hook(argv[2], err);
 }
 
-/* `gossipnet capture-node`: the internal packet reader that `gossipnet capture` starts inside a node. */
-
+/* The packet reader that `gossipnet capture` starts inside a node. */
 int cmd_capture_node(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	return gn_capture_manual(argv + 1, -1, o->verbosity < 0, err);
 }
 
-/* `gossipnet probe-node`: the internal sender or receiver that `gossipnet probe` starts inside a node. */
-
+/* The sender or receiver that `gossipnet probe` starts inside a node. */
 int cmd_probe_node(const struct gn_options *o GN_UNUSED, int argc, char **argv, struct gn_err *err)
 {
 	return gn_probe_end(argc - 1, argv + 1, NULL, err);
 }
 
-/* `gossipnet batch`: the internal command that `gossipnet study --machine` runs on the remote machine. */
-
+/* The command that `gossipnet study --machine` runs on the remote machine. */
 int cmd_batch(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	if (!strcmp(argv[1], "task"))

@@ -18,174 +18,6 @@
 #include "util/save.h"
 #include "util/spawn.h"
 
-/* ---- finding the result that a command-line argument names ---- */
-
-/* Return the absolute path of the directory @path if it contains the file @name, otherwise NULL. */
-static char *with_file(const char *path, const char *name)
-{
-	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/%s", path, name);
-
-	return access(db, F_OK) == 0 ? realpath(path, NULL) : NULL;
-}
-
-static char *with_database(const char *path)
-{
-	return with_file(path, "run.db");
-}
-
-struct entries {
-	struct dirent **of;
-	int n;
-};
-
-static const char *next_entry(const void *context, size_t i)
-{
-	const struct entries *e = context;
-
-	return i < (size_t)GN_MAX(e->n, 0) ? e->of[i]->d_name : NULL;
-}
-
-/* Return the existing name that is most similar to @run, or NULL. The caller frees it. */
-static char *nearest_run(const char *run)
-{
-	const char *slash = strrchr(run, '/');
-	GN_CLEANUP(gn_free_p)
-	char *dir = slash ? gn_strndup(run, (size_t)(slash - run) + 1) : gn_strdup("results");
-	struct entries e = { 0 };
-	char *found = NULL;
-
-	e.n = scandir(dir, &e.of, NULL, alphasort);
-	const char *name = e.n > 0 ? gn_nearest(slash ? slash + 1 : run, next_entry, &e) : NULL;
-
-	if (name && *name != '.')
-		found = gn_format("%s%s", slash ? dir : "", name);
-	for (int i = 0; i < e.n; i++)
-		free(e.of[i]);
-	free(e.of);
-	return found;
-}
-
-/* Return the directory of the latest run of the topology file @path, or NULL if it has no results here. */
-static char *latest_of_file(const char *path)
-{
-	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
-	GN_CLEANUP(gn_free_p) char *latest = NULL;
-
-	if (gn_ends_with(name, ".yaml") && strlen(name) > strlen(".yaml"))
-		latest = gn_format("results/%.*s/latest", (int)(strlen(name) - strlen(".yaml")), name);
-	return latest ? with_database(latest) : NULL;
-}
-
-/* Return the result directory for a run.db, a topology file, or any other file next to a run.db. */
-static char *dir_of_file(const char *path)
-{
-	GN_CLEANUP(gn_free_p) char *dir = realpath(path, NULL);
-	char *slash = dir ? strrchr(dir, '/') : NULL;
-	char *found = slash && !strcmp(slash, "/run.db") ? NULL : latest_of_file(path);
-
-	if (found || !slash)
-		return found;
-	*slash = '\0';
-	return with_database(dir);
-}
-
-static bool strip_suffix(char *text, const char *suffix)
-{
-	if (!gn_ends_with(text, suffix))
-		return false;
-	text[strlen(text) - strlen(suffix)] = '\0';
-	return true;
-}
-
-/* Return the result directory of a study, given that directory, its study.db, its name or its file. */
-static char *dir_of_study(const char *study)
-{
-	char *path = realpath(study, NULL);
-
-	if (path && strip_suffix(path, "/study.db"))
-		return path;
-	free(path);
-	path = with_file(study, "study.db");
-	if (path)
-		return path;
-	const char *slash = strrchr(study, '/');
-	GN_CLEANUP(gn_free_p) char *named = gn_format("results/%s", slash ? slash + 1 : study);
-
-	if (!strip_suffix(named, ".study.yaml"))
-		strip_suffix(named, ".yaml");
-	return with_file(named, "study.db");
-}
-
-int gn_result_dir_find(const char *run, char **ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *latest = gn_format("results/%s/latest", run);
-	struct stat st;
-	char *found = NULL;
-
-	if (stat(run, &st) == 0 && S_ISDIR(st.st_mode)) {
-		found = with_database(run);
-		if (!found) { /* the user may have given results/<name> */
-			free(latest);
-			latest = gn_format("%s/latest", run);
-		}
-	} else if (stat(run, &st) == 0) {
-		found = dir_of_file(run);
-		if (!found)
-			return gn_fail(err, -EINVAL,
-				       "%s is not a result; expected a run.db or a "
-				       "directory that contains one",
-				       run);
-	}
-	if (!found)
-		found = with_database(latest);
-	if (!found) {
-		GN_CLEANUP(gn_free_p) char *nearest = nearest_run(run);
-		GN_CLEANUP(gn_free_p) char *study = dir_of_study(run);
-		GN_CLEANUP(gn_free_p) char *failed = with_file(run, GN_START_FAILED);
-
-		if (study)
-			return gn_fail(err, -EINVAL,
-				       "%s is a study, not a single run; use \"gossipnet "
-				       "report %s\" to create its HTML report",
-				       run, run);
-		if (failed)
-			return gn_fail(err, -EINVAL,
-				       "%s has no result because the run did not start; see %s/log", run,
-				       run);
-		if (nearest && !strcmp(nearest, run))
-			return gn_fail(err, -EINVAL,
-				       "%s has no result yet; a run creates its run.db "
-				       "when its setup is complete",
-				       run);
-		return gn_fail(err, -EINVAL,
-			       "%s: no such run; expected a directory with a run.db, or the name "
-			       "of a topology with results in ./results/%s%s%s",
-			       run, nearest ? " (did you mean " : "", nearest ? nearest : "",
-			       nearest ? "?)" : "");
-	}
-	*ret = found;
-	return 0;
-}
-
-int gn_result_dir_find_any(const char *result, char **ret, bool *ret_study, struct gn_err *err)
-{
-	int r = gn_result_dir_find(result, ret, err);
-	char *study = r == -EINVAL ? dir_of_study(result) : NULL;
-
-	*ret_study = study;
-	if (!study && r == -EINVAL && gn_ends_with(result, ".study.yaml") && !access(result, F_OK))
-		return gn_fail(err, r,
-			       "%s: the study has no results in ./results/; run "
-			       "\"gossipnet study %s\" first",
-			       result, result);
-	if (!study)
-		return r;
-	*ret = study;
-	return 0;
-}
-
-/* ---- creating and completing a result directory ---- */
-
 /* SQLite limits paths to 512 bytes, including the names of its log and journal files. */
 #define DIR_PATH_MAX 490
 
@@ -212,6 +44,8 @@ static void chown_like_parent(const char *dir, const char *path)
 	if (needs_chown(parent, &st) && lchown(path, st.st_uid, st.st_gid) < 0)
 		return; /* some file systems have no owners */
 }
+
+/* ---- creating ---- */
 
 int gn_mkdir_parents(char *path, struct gn_err *err)
 {
@@ -295,6 +129,22 @@ int gn_mkdir_output(const char *output, bool *ret_made, struct gn_err *err)
 	return 0;
 }
 
+/* A process that was just killed may hold the lock briefly. */
+int gn_lock_directory(const char *dir, const char *activity, int *ret_fd, struct gn_err *err)
+{
+	enum { TRIES = 20, WAIT_US = 50000 };
+
+	*ret_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (*ret_fd < 0)
+		return gn_fail(err, -errno, "cannot open %s: %m", dir);
+	for (int i = 0; i < TRIES; i++) {
+		if (!flock(*ret_fd, LOCK_EX | LOCK_NB))
+			return 0;
+		usleep(WAIT_US);
+	}
+	return gn_fail(err, -EINVAL, "%s: another %s is already running in this directory", dir, activity);
+}
+
 /* Remove the files of a run whose names start with @prefix from the directory @dir. */
 static void remove_files(const char *dir, const char *prefix)
 {
@@ -302,7 +152,7 @@ static void remove_files(const char *dir, const char *prefix)
 		GN_CLEANUP(gn_free_p) char *file = gn_format("%s/%s", dir, files[i]);
 
 		if (!strncmp(files[i], prefix, strlen(prefix)))
-			remove(file); /* run.db-shm may be a directory; see src/store/store.c */
+			remove(file); /* run.db-shm may be a directory; see src/store/guard.c */
 	}
 }
 
@@ -483,6 +333,8 @@ int gn_result_dir_set_latest(const struct gn_result_dir *f, struct gn_err *err)
 	return gn_fail(err, -errno, "cannot point the symbolic link %s to the new run: %m", f->latest);
 }
 
+/* ---- handing a result to its user ---- */
+
 int gn_result_dir_reclaim(const char *path, struct gn_err *err)
 {
 	sigset_t before;
@@ -520,22 +372,6 @@ void gn_result_dir_chown(const struct gn_result_dir *f)
 		snprintf(path, sizeof(path), "%s/%s", dir, files[i]);
 		chown_like_parent(dir, path);
 	}
-}
-
-/* A process that was just killed may hold the lock briefly. */
-int gn_lock_directory(const char *dir, const char *activity, int *ret_fd, struct gn_err *err)
-{
-	enum { TRIES = 20, WAIT_US = 50000 };
-
-	*ret_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (*ret_fd < 0)
-		return gn_fail(err, -errno, "cannot open %s: %m", dir);
-	for (int i = 0; i < TRIES; i++) {
-		if (!flock(*ret_fd, LOCK_EX | LOCK_NB))
-			return 0;
-		usleep(WAIT_US);
-	}
-	return gn_fail(err, -EINVAL, "%s: another %s is already running in this directory", dir, activity);
 }
 
 void gn_result_dir_chown_tree(const char *path)
@@ -584,6 +420,8 @@ struct gn_cleaner gn_result_dir_guard(const char *path, bool has_containers)
 	return c;
 }
 
+/* ---- ending ---- */
+
 void gn_result_dir_keep_logs(const struct gn_result_dir *f, const char *reason)
 {
 	GN_CLEANUP(gn_free_p) char *marker = gn_format("%s/" GN_START_FAILED, f->path);
@@ -618,6 +456,8 @@ void gn_result_dir_done(struct gn_result_dir *f)
 	free(f->previous_latest);
 	*f = (struct gn_result_dir){ .log_fd = -1 };
 }
+
+/* ---- the results of other processes ---- */
 
 enum { BUSY_MS = 3000 };
 

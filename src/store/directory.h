@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Creates and finds result directories: results/<name>/<UTC time>-<seed>/ and the symbolic link
- * results/<name>/latest. See gossipnet-results(5). This module also completes the results of abandoned runs.
+ * Manages a result directory from its creation until its user owns it, also if the run fails or is killed.
+ * The default is results/<name>/<UTC time>-<seed>/, with the symbolic link results/<name>/latest; see
+ * gossipnet-results(5).
  */
 #ifndef GN_STORE_DIRECTORY_H
 #define GN_STORE_DIRECTORY_H
@@ -9,11 +10,6 @@
 #include "topo/topology.h"
 #include "util/cleaner.h"
 #include "util/err.h"
-
-/* Append @reason to the log in the result directory @path, and record the run as failed with the key
- * `failure` set to @kind. A run that has recorded its own end keeps it, and one that has recorded nothing
- * counts as not started. */
-int gn_result_abandon(const char *path, const char *kind, const char *reason, struct gn_err *err);
 
 #define GN_CAPTURE_FILE "packets.pcapng"
 #define GN_START_FAILED "start-failed" /* the file that marks the directory of a run that did not start */
@@ -88,6 +84,16 @@ void gn_result_dir_keep_logs(const struct gn_result_dir *f, const char *reason);
 void gn_result_dir_remove(const struct gn_result_dir *f);
 void gn_result_dir_done(struct gn_result_dir *f);
 
+/* Append @reason to the log in the result directory @path, and record the run as failed with the key
+ * `failure` set to @kind. A run that has recorded its own end keeps it, and one that has recorded nothing
+ * counts as not started. */
+int gn_result_abandon(const char *path, const char *kind, const char *reason, struct gn_err *err);
+
+/* Load the topology of the live run whose result directory is @dir. */
+int gn_result_topology(const char *dir, struct gn_topology **ret, struct gn_err *err);
+
+/* ---- lookup.c ---- */
+
 /**
  * gn_result_dir_find() - resolve a command-line argument to the result directory of a run.
  * @run: a result directory, its run.db, or the name or file of a topology.
@@ -103,8 +109,5 @@ int gn_result_dir_find(const char *run, char **ret, struct gn_err *err);
  * @ret_study: set to true for a study. If @result matches both, the run wins.
  */
 int gn_result_dir_find_any(const char *result, char **ret, bool *ret_study, struct gn_err *err);
-
-/* Load the topology of the live run whose result directory is @dir. */
-int gn_result_topology(const char *dir, struct gn_topology **ret, struct gn_err *err);
 
 #endif

@@ -47,11 +47,6 @@ struct gn_fault_log {
 	uint32_t separating; /* the row that the current action has begun for such a fault, or GN_NONE */
 };
 
-static bool is_on_nodes(const struct gn_action *a)
-{
-	return gn_verb_is_on_nodes(a->what);
-}
-
 static bool is_on_port(const struct gn_action *a)
 {
 	return a && a->rule && a->rule->port;
@@ -98,7 +93,7 @@ static char *title_of(const struct gn_fault_log *log, const struct row *row)
 	FILE *f = gn_string_begin(&text);
 
 	fprintf(f, "%s ", gn_action_name(a->what));
-	if (is_on_nodes(a))
+	if (gn_verb_is_on_nodes(a->what))
 		put_nodes(log, row, f);
 	else
 		put_list(f, *a->target ? a->target : a->detail);
@@ -189,7 +184,7 @@ static void write_ends(struct gn_fault_log *log, const struct row *row)
 
 static void write_nodes(struct gn_fault_log *log, const struct row *row)
 {
-	if (is_on_nodes(row->action))
+	if (gn_verb_is_on_nodes(row->action->what))
 		for (uint32_t i = 0; i < row->n_places; i++)
 			write_node(log, row, row->places[i], GN_NULL, 0);
 	else if (log->t->n_nodes <= NETWORK_NODES_MAX)
@@ -242,7 +237,7 @@ static void free_row(struct row *row)
 
 static struct row **list_of(struct gn_fault_log *log, const struct gn_action *a, uint32_t place)
 {
-	return is_on_nodes(a) ? &log->on_nodes[place % WATCH_LISTS] : &log->on_network;
+	return gn_verb_is_on_nodes(a->what) ? &log->on_nodes[place % WATCH_LISTS] : &log->on_network;
 }
 
 static void watch(struct gn_fault_log *log, struct row *row)
@@ -257,12 +252,12 @@ static void watch(struct gn_fault_log *log, struct row *row)
 static void begin_row(struct gn_fault_log *log, const struct gn_executed_action *e, bool lasts)
 {
 	const struct gn_action *a = e->action;
-	const uint32_t n = is_on_nodes(a) ? e->n_nodes : gn_action_places(a);
+	const uint32_t n = gn_verb_is_on_nodes(a->what) ? e->n_nodes : gn_action_places(a);
 	struct row *row = gn_alloc(1, sizeof(*row) + n * sizeof(*row->places));
 
 	*row = (struct row){ .action = a, .id = log->n_rows++, .t = e->t, .n_places = n };
 	for (uint32_t i = 0; i < n; i++)
-		row->places[i] = is_on_nodes(a) ? e->nodes[i] : gn_action_place(a, i);
+		row->places[i] = gn_verb_is_on_nodes(a->what) ? e->nodes[i] : gn_action_place(a, i);
 	row->title = title_of(log, row);
 	write_row(log, row, lasts ? GN_NULL : gn_integer(e->t));
 	write_nodes(log, row);
@@ -330,7 +325,7 @@ static void begin_uncovered(struct gn_fault_log *log, const struct gn_action *a,
 	GN_CLEANUP(gn_free_p) uint32_t *nodes = gn_alloc(a->n_targets, sizeof(*nodes));
 	struct gn_executed_action e = { .action = a, .t = t, .nodes = nodes };
 
-	for (uint32_t i = 0; is_on_nodes(a) && i < a->n_targets; i++)
+	for (uint32_t i = 0; gn_verb_is_on_nodes(a->what) && i < a->n_targets; i++)
 		if (is_in_effect(log, a, a->targets[i]))
 			nodes[e.n_nodes++] = a->targets[i];
 	begin_row(log, &e, true);
@@ -369,11 +364,12 @@ static void update_rows(struct gn_fault_log *log, const struct gn_executed_actio
 
 	if (lasts)
 		remember(log, a);
-	for (uint32_t i = 0; i < (is_on_nodes(a) ? GN_MIN(a->n_targets, (uint32_t)WATCH_LISTS) : 1); i++)
+	for (uint32_t i = 0;
+	     i < (gn_verb_is_on_nodes(a->what) ? GN_MIN(a->n_targets, (uint32_t)WATCH_LISTS) : 1); i++)
 		end_rows(log, list_of(log, a, a->n_targets > WATCH_LISTS ? i : gn_action_place(a, i)), e->t);
 	for (uint32_t i = 0; uncovers && i < gn_action_places(a); i++)
 		find_uncovered(log, e, gn_action_place(a, i));
-	if ((lasts || instant) && (e->n_nodes || !is_on_nodes(a)))
+	if ((lasts || instant) && (e->n_nodes || !gn_verb_is_on_nodes(a->what)))
 		begin_row(log, e, lasts);
 }
 

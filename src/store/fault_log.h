@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Fills the tables `fault`, `fault_node`, `fault_delay` and `separation` from the actions that a run
- * executes.
+ * Fills the tables `fault`, `fault_node`, `fault_delay`, `choice` and `separation` from the actions that a
+ * run executes.
  *
  * The log knows few verbs. An action that leaves an active fault behind (see topo/schedule/active_faults.h)
  * opens a row, and the row ends when that fault is no longer in effect at any of its targets. An action

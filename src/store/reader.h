@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Opens and queries run.db, the SQLite database with the results of a run. */
+/* Access to gossipnet's SQLite databases: opening them, executing statements, and the common queries of a
+ * run's run.db. */
 #ifndef GN_STORE_READER_H
 #define GN_STORE_READER_H
 

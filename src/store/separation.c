@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * This code runs in the main loop, so it keeps no state for each pair of nodes. It compares the network
- * before and after an action instead, and examines only one node of each block of consecutive nodes that are
- * alike.
+ * Finds the changes of the reach between nodes. This code runs in the main loop, so it keeps no state for
+ * each pair of nodes. It compares the network before and after an action instead, and examines only one node
+ * of each block of consecutive nodes that are alike.
  */
 #include "store/separation.h"
 

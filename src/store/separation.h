@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Fills the table `separation` with the changes of the reach between the nodes that a run observes. */
+/* Fills the table `separation` with the changes of the reach between the nodes that a run observes. The reach
+ * follows from the plan's routes, so no analysis depends on the verb that separated two nodes. */
 #ifndef GN_STORE_SEPARATION_H
 #define GN_STORE_SEPARATION_H
 

@@ -60,10 +60,32 @@ int gn_store_close(struct gn_store *s, struct gn_err *err);
  */
 void gn_store_row(struct gn_store *s, enum gn_db_table table, struct gn_row row);
 
+/*
+ * Commit all rows added so far to run.db, so that they survive kill -9. Call this about four times a
+ * second. If a separate process writes the database, that process commits on its own, and this function
+ * only checks that it is alive and has not failed.
+ */
+int gn_store_commit(struct gn_store *s, struct gn_err *err);
+
+/* Return true if the process that writes run.db has fallen so far behind that the caller should postpone
+ * all rows that are not urgent. */
+bool gn_store_has_backlog(const struct gn_store *s);
+
+/* After the run, wait until the process that writes run.db has worked off most of its queued rows. Return:
+ * 0 or -Exxx. */
+int gn_store_drain(struct gn_store *s, struct gn_err *err);
+
 /* ---- functions that insert a row into a particular table ---- */
 
 /* Store the description of the topology @t, as gn_store_create() does. */
 void gn_store_describe(struct gn_store *s, const struct gn_topology *t);
+
+struct gn_interface;
+struct gn_ip;
+
+/* Store an IP address of an interface in the table `address`. @source is "fixed" or "dhcp". */
+void gn_store_address(struct gn_store *s, const struct gn_interface *i, const struct gn_ip *ip,
+		      const char *source);
 
 /* Set a key in the table `meta`, replacing any previous value. */
 void gn_store_meta(struct gn_store *s, const char *key, const char *text);
@@ -112,26 +134,7 @@ struct gn_store_fidelity {
 };
 void gn_store_fidelity(struct gn_store *s, const struct gn_store_fidelity *f);
 
-/*
- * Commit all rows added so far to run.db, so that they survive kill -9. Call this about four times a
- * second. If a separate process writes the database, that process commits on its own, and this function
- * only checks that it is alive and has not failed.
- */
-int gn_store_commit(struct gn_store *s, struct gn_err *err);
-
-/* Return true if the process that writes run.db has fallen so far behind that the caller should postpone
- * all rows that are not urgent. */
-bool gn_store_has_backlog(const struct gn_store *s);
-
-/* After the run, wait until the process that writes run.db has worked off most of its queued rows. Return:
- * 0 or -Exxx. */
-int gn_store_drain(struct gn_store *s, struct gn_err *err);
-
-/*
- * Protection of run.db while a guest kernel (User-Mode Linux) writes it; these functions run on the host.
- * Other programs may read the file at any time, but are prevented from writing to it, deleting its
- * write-ahead log or rolling back the guest's journal. See store.c.
- */
+/* ---- on the host, for a run.db that a guest kernel writes; see guard.c ---- */
 
 /**
  * gn_store_guard() - hold a shared lock on an existing run.db, so that no program can lock it exclusively.
@@ -150,12 +153,5 @@ void gn_store_unprotect(const char *path);
 /* After gn_store_unprotect(), record in the run.db at the absolute @path that the run has failed because the
  * host ran out of memory. */
 void gn_store_record_out_of_memory(const char *path);
-
-struct gn_interface;
-struct gn_ip;
-
-/* Store an IP address of an interface in the table `address`. @source is "fixed" or "dhcp". */
-void gn_store_address(struct gn_store *s, const struct gn_interface *i, const struct gn_ip *ip,
-		      const char *source);
 
 #endif

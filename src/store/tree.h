@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Recursive removal and chown of directory trees. Symbolic links are never followed, because users'
- * programs may still be modifying the trees. */
+/* Searches, removes and changes the owner of the directory trees in which nodes have written. Symbolic links
+ * are never followed, because users' programs may still be modifying the trees. */
 #ifndef GN_STORE_TREE_H
 #define GN_STORE_TREE_H
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Rows pass through a ring buffer that both processes map at the same address, so a row and its strings
- * can be handed to gn_store_row() in place. Only the writer opens the database, after the fork, so no
- * SQLite connection crosses a fork.
+ * The process that writes run.db, and the queue to it. Rows pass through a ring buffer that both processes
+ * map at the same address, so a row and its strings can be handed to gn_store_row() in place. Only the writer
+ * opens the database, after the fork, so no SQLite connection crosses a fork.
  */
 #include "store/writer_process.h"
 

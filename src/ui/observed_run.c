@@ -61,7 +61,7 @@ int gn_observed_run_open(struct gn_observed_run *l, bool wait, struct gn_err *er
 	/* A run.db that is still being created cannot be opened yet. */
 	while ((r = gn_result_open(l->directory, &l->db, err)) < 0 && wait && is_running(l))
 		nanosleep(&(struct timespec){ .tv_nsec = 50 * GN_MSEC }, NULL);
-	l->guest = stat(index, &st) == 0 && S_ISDIR(st.st_mode); /* see src/store/store.c */
+	l->guest = stat(index, &st) == 0 && S_ISDIR(st.st_mode); /* see src/store/guard.c */
 	return r;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Evaluates the checks that bound a figure of the service, such as its longest outage. */
+/* Evaluates the checks that follow from the rows of a finished run.db, such as a bound on the longest outage
+ * or a claim `eventually`. */
 #ifndef GN_LIVE_CHECKS_BOUNDS_H
 #define GN_LIVE_CHECKS_BOUNDS_H
 

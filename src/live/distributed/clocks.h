@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Converts the times that agents report to the coordinator's clock, and records the clocks in the table
- * `clock`. Earlier estimates are kept, so a time is converted in the same way whenever it is reported.
+ * `clock`. Earlier estimates are kept, so a time is converted in the same way whenever it is reported. No
+ * clock is set, so an agent needs no privilege for that; the error bound of the estimates enters the verdict.
  */
 #ifndef GN_LIVE_DISTRIBUTED_CLOCKS_H
 #define GN_LIVE_DISTRIBUTED_CLOCKS_H

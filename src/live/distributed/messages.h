@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The payloads of the messages through which the coordinator and its agents keep in step. The two ends have
- * the same build and architecture. All times are on the agent's clock. */
+/*
+ * The payloads of the messages through which the coordinator and its agents keep in step. The two ends have
+ * the same build and architecture. All times are on the agent's clock. Some need no structure:
+ * GN_MESSAGE_START has the start time, and GN_MESSAGE_THROTTLED the index of a process. GN_MESSAGE_FAILURE,
+ * which aborts the run, is like GN_MESSAGE_LOG.
+ */
 #ifndef GN_LIVE_DISTRIBUTED_MESSAGES_H
 #define GN_LIVE_DISTRIBUTED_MESSAGES_H
 
@@ -34,8 +38,5 @@ struct gn_summary_message {
 	bool settled;	      /* as in struct emulation */
 	struct gn_err reason; /* of the failure */
 };
-
-/* The other payloads are simpler. GN_MESSAGE_START has the start time, and GN_MESSAGE_THROTTLED the index of
- * a process. GN_MESSAGE_FAILURE, which aborts the run, is like GN_MESSAGE_LOG. */
 
 #endif

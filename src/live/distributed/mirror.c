@@ -14,6 +14,17 @@ enum {
 	RECORDS_HEADER = 2 * sizeof(uint32_t),
 };
 
+/* The state of a process. GN_MESSAGE_PROCESSES holds a series of these. Each is followed by the words of its
+ * struct gn_counters that are not zero. */
+struct gn_process_report {
+	uint32_t runner; /* index into gossip.members */
+	uint32_t generation, done;
+	bool is_running, ending, absent, paused;
+	uint64_t progress;
+	gn_time resumed;
+	uint8_t has_word[(sizeof(struct gn_counters) / sizeof(uint64_t) + 63) / 64 * 8]; /* a bitmap */
+};
+
 struct runner {
 	struct gn_process_report reported; /* without the bitmap */
 	off_t output_sent;
@@ -37,7 +48,7 @@ static void send_pack(struct gn_reporter *r, enum gn_message_type type)
 	gn_pack_init(&r->pack);
 }
 
-/* ---- processes ---- */
+/* ---- an agent: processes ---- */
 
 static struct gn_process_report report_of(const struct gn_reporter *r, uint32_t runner)
 {
@@ -86,8 +97,9 @@ static void send_processes(struct gn_reporter *r, bool also_unchanged)
 	send_pack(r, GN_MESSAGE_PROCESSES);
 }
 
-/* ---- records ---- */
+/* ---- an agent: records ---- */
 
+/* GN_MESSAGE_RECORDS holds a series of u32 runner, u32 count, and that many struct gn_record. */
 static void pack_records(struct gn_reporter *r, uint32_t runner, const struct gn_record *records, size_t n)
 {
 	while (n) {
@@ -199,6 +211,8 @@ void gn_reporter_free(struct gn_reporter *r)
 	free(r);
 }
 
+/* ---- the coordinator: processes ---- */
+
 #define REMOTE_PID INT_MAX /* above the largest possible pid_max, so it names no process here */
 
 static uint32_t machine_of(const struct gn_topology *t, uint32_t runner)
@@ -210,8 +224,6 @@ static gn_time convert_if_set(const struct gn_mirror *m, uint32_t machine, gn_ti
 {
 	return t ? gn_agent_clocks_convert(m->clocks, machine, t) : 0;
 }
-
-/* ---- processes ---- */
 
 static void set_process(struct gn_nodes *n, const struct gn_process_report *report)
 {
@@ -231,7 +243,7 @@ int gn_mirror_processes(const struct gn_mirror *m, uint32_t machine, const struc
 	struct gn_unpack u = gn_message_payload(message);
 
 	while (u.left) {
-		uint64_t words[sizeof(struct gn_counters) / sizeof(uint64_t)] = { 0 };
+		uint64_t words[WORDS] = { 0 };
 		struct gn_process_report report;
 
 		gn_unpack_bytes(&u, &report, sizeof(report));
@@ -277,7 +289,7 @@ void gn_mirror_refresh_counters(struct gn_dispatcher *agents)
 	gn_dispatcher_on(agents, GN_MESSAGE_COUNTERS, NULL, NULL);
 }
 
-/* ---- records ---- */
+/* ---- the coordinator: records ---- */
 
 /* The send time of an arrival is on the protocol clock of the sender's machine. If the link is faster than
  * the clocks are accurate, it can seem to follow the arrival. */

@@ -12,21 +12,7 @@
 #include "live/distributed/clocks.h"
 #include "live/process/processes.h"
 
-/* Sends to the coordinator what the nodes of an agent do: their log records, their output, and the state and
- * the counters of their processes. The coordinator keeps a copy of each. */
-
-/* The state of a process. GN_MESSAGE_PROCESSES holds a series of these. Each is followed by the words of its
- * struct gn_counters that are not zero. */
-struct gn_process_report {
-	uint32_t runner; /* index into gossip.members */
-	uint32_t generation, done;
-	bool is_running, ending, absent, paused;
-	uint64_t progress;
-	gn_time resumed;
-	uint8_t has_word[(sizeof(struct gn_counters) / sizeof(uint64_t) + 63) / 64 * 8]; /* a bitmap */
-};
-
-/* GN_MESSAGE_RECORDS holds a series of u32 runner, u32 count, and that many struct gn_record. */
+/* ---- an agent, which reports the records, output, states and counters of its processes ---- */
 
 struct gn_reporter;
 
@@ -47,6 +33,8 @@ void gn_reporter_flush_counters(struct gn_reporter *r);
 /* Like gn_reporter_flush(), unless the connection has a backlog. Return: whether a ring buffer was filling
  * up, so that the caller should return soon. */
 bool gn_reporter_poll(struct gn_reporter *r);
+
+/* ---- the coordinator ---- */
 
 struct gn_mirror {
 	struct gn_nodes *nodes; /* all borrowed */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A message holds a piece of a file: string path, u32 mode, u64 size of the file, u64 offset, bytes.
- * The bytes of a symbolic link are its target. */
+/* Sends the files of an agent's nodes to the coordinator. A message holds a piece of a file: string path, u32
+ * mode, u64 size of the file, u64 offset, bytes. The bytes of a symbolic link are its target. */
 #include "live/distributed/node_files.h"
 
 #include <fcntl.h>

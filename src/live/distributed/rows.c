@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MIT */
-/* Encodes and decodes the rows and the fidelity measures that agents send to the coordinator. */
+/*
+ * Encodes and decodes the rows and the fidelity measures that agents send to the coordinator.
+ *
+ * A message holds a series of rows: u32 table, u32 columns, and for each a u32 type and a u64 or a string. A
+ * row may have one text that is too long for a message. Its beginning then precedes the row in pieces, each
+ * the u32 PIECE and a string, and its type is CONTINUED.
+ */
 #include "live/distributed/rows.h"
 
 #include <string.h>
 
 #include "store/schema.h"
-
-/* A message holds a series of rows: u32 table, u32 columns, and for each a u32 type and a u64 or a string.
- * A row may have one text that is too long for a message. Its beginning then precedes the row in pieces, each
- * the u32 PIECE and a string, and its type is CONTINUED. */
 
 enum { COLUMNS_MAX = 16, PIECE = GN_N_TABLES, CONTINUED = GN_VALUE_TEXT + 1 };
 enum { PIECE_SIZE = GN_MESSAGE_MAX / 4, TEXT_MAX = 8 << 20 };
@@ -177,6 +179,8 @@ int gn_rows_receive(struct gn_row_receiver *receiver, const struct gn_agent_cloc
 	}
 	return 0;
 }
+
+/* ---- fidelity measures ---- */
 
 void gn_measures_pack(const struct gn_measures *measures, struct gn_pack *p)
 {

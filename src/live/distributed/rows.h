@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Carries the rows that an agent produces, such as requests and resource samples, to the coordinator's
- * run.db. It also carries the fidelity measures of each machine.
- */
+/* Carries an agent's results to the coordinator's run.db: its rows, such as requests and resource samples,
+ * and its fidelity measures. The worst machine determines the verdict. */
 #ifndef GN_LIVE_DISTRIBUTED_ROWS_H
 #define GN_LIVE_DISTRIBUTED_ROWS_H
 
@@ -33,8 +31,6 @@ struct gn_row_receiver {
 /* Convert the times in the rows of a GN_MESSAGE_ROWS from @machine, and add the rows to @store. */
 int gn_rows_receive(struct gn_row_receiver *receiver, const struct gn_agent_clocks *clocks, uint32_t machine,
 		    const struct gn_channel_message *m, struct gn_store *store);
-
-/* Carries the fidelity measures of each machine to the coordinator, which judges the run by the worst. */
 
 /* Append the measures that are known. */
 void gn_measures_pack(const struct gn_measures *measures, struct gn_pack *p);

@@ -5,6 +5,22 @@
 
 #include "util/buffer.h"
 
+/* GN_MESSAGE_TAP opens a tap, with a bitmap of its links after this header, or closes it. */
+struct gn_tap_request {
+	uint32_t slot;
+	uint32_t bytes; /* the snapshot length; 0 closes the tap */
+};
+
+/* GN_MESSAGE_TAP_RECORDS has this header, and then a series of struct gn_tap_record with their data. */
+struct gn_tap_report {
+	uint32_t slot;
+	bool is_last;
+	gn_time complete; /* all records up to this time on the agent's clock have been sent */
+	uint64_t missed;  /* since the previous report */
+};
+
+/* ---- an agent ---- */
+
 #define SHAPER_LAG (3 * GN_MSEC) /* the shaper may record a frame this long after its time */
 
 enum { BYTES_MAX = GN_MESSAGE_MAX - sizeof(struct gn_tap_report) - sizeof(struct gn_tap_record) };
@@ -113,6 +129,8 @@ void gn_tap_server_done(struct gn_tap_server *s)
 	for (uint32_t slot = 0; slot < GN_REMOTE_TAPS; slot++)
 		close_tap(&s->slots[slot]);
 }
+
+/* ---- the coordinator ---- */
 
 /* A packet's arrival must precede its departure on the next link, although another machine may have backdated
  * that departure to make up for its own lateness. */

@@ -14,27 +14,10 @@
 #include "live/net/network.h"
 #include "live/shaper/tap.h"
 
-/* The messages through which the coordinator captures packets on the links of its agents. */
-
 /* The taps that can be open at once: the manual ones, and those of the key `capture:` and of the checks. */
 enum { GN_REMOTE_TAPS = GN_MANUAL_TAPS + 2 };
 
-/* GN_MESSAGE_TAP opens a tap, with a bitmap of its links after this header, or closes it. */
-struct gn_tap_request {
-	uint32_t slot;
-	uint32_t bytes; /* the snapshot length; 0 closes the tap */
-};
-
-/* GN_MESSAGE_TAP_RECORDS has this header, and then a series of struct gn_tap_record with their data. */
-struct gn_tap_report {
-	uint32_t slot;
-	bool is_last;
-	gn_time complete; /* all records up to this time on the agent's clock have been sent */
-	uint64_t missed;  /* since the previous report */
-};
-
-/* The agent's side of packet capture: opens the taps that the coordinator requests, and sends their records.
- */
+/* ---- an agent ---- */
 
 struct gn_tap_server {
 	const struct gn_topology *t;   /* all borrowed */
@@ -57,6 +40,8 @@ int gn_tap_server_poll(struct gn_tap_server *s, struct gn_err *err);
 
 /* Close the taps. Call this function before the network is freed. */
 void gn_tap_server_done(struct gn_tap_server *s);
+
+/* ---- the coordinator ---- */
 
 struct gn_merged_taps {
 	const struct gn_topology *t; /* borrowed, like @agents */

@@ -27,7 +27,7 @@
 #include "util/sysctl.h"
 #include "util/user_namespace.h"
 
-/* What a run in a user namespace can do on this machine. */
+/* ---- trying a rootless run: users ---- */
 
 struct check {
 	const struct gn_topology *t;
@@ -51,7 +51,7 @@ static int check_users(const struct gn_topology *t, struct gn_err *err)
 	return 0;
 }
 
-/* ---- sysctls ---- */
+/* ---- trying a rootless run: sysctls ---- */
 
 static int check_default_sysctls(struct gn_err *err)
 {
@@ -111,7 +111,7 @@ static int check_sysctls(const struct gn_topology *t, struct gn_err *err)
 	return 0;
 }
 
-/* ---- the sandbox of programs and commands ---- */
+/* ---- trying a rootless run: the sandbox of programs and commands ---- */
 
 static bool has_sandbox(const struct gn_topology *t)
 {
@@ -143,9 +143,11 @@ static int check_sandbox(struct gn_err *err)
 	return gn_call_in_child(&c, err);
 }
 
-/* ---- all checks ---- */
+/* ---- the choice ---- */
 
-static int check_all(const void *context, struct gn_err *err)
+/* In a child process, try each privileged step that a rootless run needs. Return: 0, or -Exxx with the first
+ * obstacle and its remedy in @err. */
+static int try_rootless(const void *context, struct gn_err *err)
 {
 	const struct check *c = context;
 	int r = check_users(c->t, err);
@@ -163,14 +165,6 @@ static int check_all(const void *context, struct gn_err *err)
 	if (!r)
 		r = check_sysctls(c->t, err);
 	return r || !has_sandbox(c->t) ? r : check_sandbox(err);
-}
-
-/* Try, in child processes, each privileged step that a rootless run of @t in @environment needs. Return: 0,
- * or -Exxx with the first obstacle and its remedy in @err. */
-static int rootless_check(const struct gn_topology *t, const struct gn_environment *environment,
-			  struct gn_err *err)
-{
-	return gn_run_in_child(check_all, &(struct check){ t, environment }, err);
 }
 
 /* Return: the part of @t that only the userspace shaper implements, such as "the key trace"; or NULL. */
@@ -249,7 +243,10 @@ static int try_host(const struct gn_topology *t, enum gn_shaper_kind shaper, boo
 	};
 	const int r = gn_disks_check_kernel(t, ret, err);
 
-	return r < 0 ? r : rootless ? rootless_check(t, ret, err) : gn_network_check_kernel(t, shaper, err);
+	if (r < 0)
+		return r;
+	return rootless ? gn_run_in_child(try_rootless, &(struct check){ t, ret }, err)
+			: gn_network_check_kernel(t, shaper, err);
 }
 
 /* Return: 0, or -Exxx with the obstacle in @err. @ret_reason is set if netem is passed over. */

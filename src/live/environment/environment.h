@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Choosing the execution environment of a live run: the host kernel or the User-Mode Linux guest, the shaper,
- * and whether the run needs a user namespace. The choice depends on what a run in a user namespace can do on
- * this machine.
+ * Chooses the kernel and the shaper of a live run, and whether it needs a user namespace, by trying what this
+ * machine allows. netem is the first choice, because it defines what a link key means, but it needs root and
+ * a kernel that has it. Otherwise, and for keys that netem lacks, the userspace shaper takes its place. The
+ * User-Mode Linux guest is the last resort, as for a device that only a kernel provides.
  */
 #ifndef GN_LIVE_ENVIRONMENT_ENVIRONMENT_H
 #define GN_LIVE_ENVIRONMENT_ENVIRONMENT_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Docker mounts /proc/sys and the cgroups read-only, and hides parts of /proc and /sys, even in a container
- * with CAP_SYS_ADMIN. A Swarm task has no setting that changes this. Nodes need their sysctls and limits, and
- * the kernel refuses a container its own /proc and /sys unless unmasked ones exist.
+ * Mounts /proc, /sys and the cgroups again for an agent in a Swarm task. Docker mounts /proc/sys and the
+ * cgroups read-only, and hides parts of /proc and /sys, even in a container with CAP_SYS_ADMIN. A Swarm task
+ * has no setting that changes this. Nodes need their sysctls and limits, and the kernel refuses a container
+ * its own /proc and /sys unless unmasked ones exist.
  */
 #ifndef GN_LIVE_ENVIRONMENT_TASK_MOUNTS_H
 #define GN_LIVE_ENVIRONMENT_TASK_MOUNTS_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A child process does the damage, in the node's sandbox and with the rights of its program. */
+/* Executes the faults that damage a node's files, and records the damage. A child process does the damage, in
+ * the node's sandbox and with the rights of its program. */
 #include "live/faults/files.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The state of the fault injector, shared by the source files of this directory. */
+/* The state of the fault injector, and the functions that the files of this directory share. */
 #ifndef GN_LIVE_FAULTS_INJECTOR_H
 #define GN_LIVE_FAULTS_INJECTOR_H
 
@@ -115,6 +115,11 @@ static inline bool targets_nodes(const struct gn_action *a)
 static inline uint32_t rows_of(const struct gn_action *a)
 {
 	return targets_nodes(a) ? a->n_targets : 1;
+}
+
+static inline bool is_executed(const struct gn_action *a)
+{
+	return !a->selection || a->chooses;
 }
 
 static inline bool changes_shaping(const struct gn_action *a)

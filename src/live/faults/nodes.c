@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes the actions on the processes of a node. */
+/* Executes the actions on a node: on its processes, limits, connections and power. */
 #include <fcntl.h>
 #include <string.h>
 

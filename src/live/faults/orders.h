@@ -2,8 +2,9 @@
 /*
  * Faults in a distributed run. The coordinator puts all actions into one sequence, and sends each of them
  * ahead of its time as an order to every agent. All processes apply the orders to their own copy of the
- * active faults, and so agree on what each order means. The agents execute their parts and report, and the
- * coordinator records an order once it has all reports.
+ * active faults, and so agree on what each order means. The agents execute their parts by their own clocks,
+ * so that a partition begins everywhere at once. They report, and the coordinator records an order once it
+ * has all reports.
  *
  * An order names its action by a plan and an index. Plan 0 is the topology's schedule. The other plans are
  * made during the run, by every process from the same input and in the same sequence.

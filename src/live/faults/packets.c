@@ -3,6 +3,7 @@
  * Counts the packets that each fault on the network meets and drops, from the shaper's counters at its start
  * and its end. A fault without traffic is a gap. So is one that a test's requests bypass through a published
  * port. The coordinator of a distributed run cannot wait for the counters of its agents, and counts nothing.
+ * store/no_effect.c therefore finds the idle cuts and faults on ports, as it does for simulations.
  */
 #include "live/faults/injector.h"
 #include "topo/published_ports.h"

@@ -242,6 +242,8 @@ void gn_event_relay_free(struct gn_event_relay *r)
 	free(r);
 }
 
+/* ---- manual events, in any run ---- */
+
 #define RETRY_AFTER (100 * GN_MSEC) /* the collector normally sees an event within one tick */
 enum { MAX_RETRIES_PER_CALL = 16 };
 

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Publishes a gossip event from a node of a running network at the user's request (`gossipnet publish`). In a
- * distributed run, this module also keeps the event tables of all machines equal.
+ * Publishes the gossip events that are added during a run, as by `gossipnet publish`.
+ *
+ * In a distributed run, a relay keeps the event tables (live/node/event_table.h) of all machines equal. The
+ * coordinator numbers each event, and sends it to all agents. The origin may publish the event only when all
+ * of them have confirmed it, because a datagram that carries it can be faster than a control message.
  */
 #ifndef GN_LIVE_FAULTS_PUBLISH_H
 #define GN_LIVE_FAULTS_PUBLISH_H
@@ -10,12 +13,6 @@
 #include "live/collector/collector.h"
 #include "live/net/network.h"
 #include "live/process/processes.h"
-
-/*
- * Keeps the event tables (node/event_table.h) of a distributed run equal. The coordinator numbers each event
- * that is added during the run, and sends it to all agents. The origin may publish the event only when all of
- * them have confirmed it, because a datagram that carries it can be faster than a control message.
- */
 
 struct gn_event_relay;
 

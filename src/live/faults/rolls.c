@@ -2,7 +2,8 @@
 /*
  * Rolling restarts and upgrades. A roll has two actions for each node, which stop and start it. The roll's
  * stand-in stays in the queue, where it holds back the entries that follow it, and executes each action once
- * the nodes allow it.
+ * the nodes allow it. An upgrade replaces the node's program in the main process's plan, which the next
+ * supervisor inherits.
  */
 #include "live/collector/states.h"
 #include "live/faults/orders.h"

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Neither a wipe nor the power loss of a real disk touches the machine's files. A node that keeps its data
- * there would seem to recover from the fault, so such a file is a gap. A directory that several nodes share
- * may hold their backups, and counts only with the subdirectories that have the name of the node.
+ * Finds the files of a node that a wipe or a power loss has spared. Neither a wipe nor the power loss of a
+ * real disk touches the machine's files. A node that keeps its data there would seem to recover from the
+ * fault, so such a file is a gap. A directory that several nodes share may hold their backups, and counts
+ * only with the subdirectories that have the name of the node.
  */
 #include <fcntl.h>
 #include <string.h>

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The event loop of a live run, from its start to the release of its resources. */
+/*
+ * The event loop of a live run, from its start to the release of its resources. Fault injection must not wait
+ * for the nodes or the disk, so this process has a higher priority than the nodes, and another process writes
+ * run.db.
+ */
 #include <stdio.h>
 #include <string.h>
 

@@ -130,6 +130,8 @@ bool gn_emulation_is_over(struct emulation *e)
 	return true;
 }
 
+/* ---- the steps ---- */
+
 /* Deadlines for the steps, counted from Ctrl-C. */
 #define QUIET_BY   (100 * GN_MSEC) /* datagrams in flight arrive */
 #define ENDED_BY   (150 * GN_MSEC) /* the nodes exit */

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* The role of an agent of a distributed run. coordinator.c has the same phases and barriers. */
+/*
+ * The role of an agent of a distributed run. coordinator.c has the same phases and barriers. Every process
+ * has the whole plan, and the placement only says which nodes it builds, so addresses, routes, peers and
+ * random numbers are those of a local run.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "live/checks/checks.h"
+#include "live/checks/probes.h"
 #include "live/control/exec_server.h"
 #include "live/distributed/mirror.h"
 #include "live/distributed/node_files.h"

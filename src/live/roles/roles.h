@@ -11,9 +11,10 @@
 #include "live/control/test_command.h"
 #include "store/directory.h"
 
-/* ---- host.c: the process of `gossipnet run`, which has the terminal, the result directory and the control
- * socket. The nodes run in its own kernel, in the guest kernel, or on agents. ---- */
+/* ---- host.c ---- */
 
+/* The process of `gossipnet run`, which has the terminal, the result directory and the control socket. The
+ * nodes run in its own kernel, in the guest kernel, or on agents. */
 struct gn_run {
 	const struct gn_topology *topology; /* borrowed */
 	struct gn_environment environment;
@@ -45,7 +46,19 @@ void gn_run_log(void *run, enum gn_log_level level, const char *text);
  * notify the process that waits on r->notify, if any. */
 void gn_run_database(struct gn_run *r);
 
+/* The operations of the roles whose context is a struct gn_run. */
+int gn_host_serve_control(struct emulation *e, struct gn_err *err);
+void gn_host_show(struct emulation *e);
+bool gn_host_defers_interrupt(struct emulation *e, enum gn_signals_request request);
+void gn_host_serve_nodes(struct emulation *e, void (*count)(void *e, uint32_t first, struct gn_pack *p));
+void gn_host_stop_serving(struct emulation *e);
+void gn_host_serve_faults(struct emulation *e, struct gn_live_faults *faults);
+
 /* ---- conclude.c ---- */
+
+/* Record a gap for each node that ran without one of its optional limits, and exceeded it. Return: 0 or
+ * -Exxx. */
+int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err);
 
 /* Record the outcome of the test command, which has ended, as the last check of run.db. */
 int gn_run_judge_test(const struct gn_run *r, struct gn_err *err);
@@ -54,15 +67,6 @@ int gn_run_judge_test(const struct gn_run *r, struct gn_err *err);
  * failed apart from its checks, or is NULL. */
 int gn_run_save_junit(const struct gn_run *r, const char *path, gn_dur spent, const char *failure,
 		      struct gn_err *err);
-
-/* ---- the operations of the roles whose context is a struct gn_run ---- */
-
-int gn_host_serve_control(struct emulation *e, struct gn_err *err);
-void gn_host_show(struct emulation *e);
-bool gn_host_defers_interrupt(struct emulation *e, enum gn_signals_request request);
-void gn_host_serve_nodes(struct emulation *e, void (*count)(void *e, uint32_t first, struct gn_pack *p));
-void gn_host_stop_serving(struct emulation *e);
-void gn_host_serve_faults(struct emulation *e, struct gn_live_faults *faults);
 
 /* ---- the roles ---- */
 
@@ -84,9 +88,5 @@ int gn_run_in_guest(struct gn_run *r, struct gn_err *err);
  * operations of gn_local_role for the nodes. */
 int gn_local_set_up(struct emulation *e, struct gn_err *err);
 int gn_local_execute(struct emulation *e, struct gn_err *err);
-
-/* Record a gap for each node that ran without one of its optional limits, and exceeded it. Return: 0 or
- * -Exxx. */
-int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err);
 
 #endif

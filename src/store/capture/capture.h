@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Writes a packet capture to a pcapng file. Each packet appears once, as it was sent, with a note on
- * whether it arrived or was lost. A timestamp is the run's start time, in whole seconds, plus the time
- * since the start. The fractional part of a timestamp therefore equals that of the corresponding time in
- * run.db.
+ * Writes a packet capture to a pcapng file, and its rows to run.db. Each packet appears once, as it was sent,
+ * with a note on whether it arrived or was lost. A timestamp is the run's start time, in whole seconds, plus
+ * the time since the start. The fractional part of a timestamp therefore equals that of the corresponding
+ * time in run.db.
  */
 #ifndef GN_STORE_CAPTURE_CAPTURE_H
 #define GN_STORE_CAPTURE_CAPTURE_H

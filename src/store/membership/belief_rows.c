@@ -29,7 +29,7 @@ const char *gn_presence_name(enum gn_member_status now)
 	return names[now];
 }
 
-const char *gn_outage_name(enum gn_member_status what)
+const char *gn_absence_name(enum gn_member_status what)
 {
 	static const char *const names[] = { [GN_PAUSED] = "pause",
 					     [GN_KILLED] = "kill",
@@ -60,7 +60,7 @@ static void write_detection(struct gn_store *s, const struct gn_topology *t, con
 	const uint32_t node = d->subject == GN_NO_MEMBER ? GN_NONE : gn_node_of(t, d->subject);
 
 	gn_store_row(s, GN_TABLE_DETECTION,
-		     GN_ROW(gn_text(gn_outage_name(d->what)), gn_id(node), gn_ns(d->t), gn_ns(d->until),
+		     GN_ROW(gn_text(gn_absence_name(d->what)), gn_id(node), gn_ns(d->t), gn_ns(d->until),
 			    gn_integer((int64_t)d->beliefs), gn_integer((int64_t)d->changed),
 			    gn_ns(d->suspected), gn_ns(d->dead.first), gn_ns(d->dead.half),
 			    gn_ns(d->dead.most), gn_ns(d->dead.all), gn_ns(d->back)));

@@ -13,8 +13,8 @@ const char *gn_state_name(enum gn_state state);
 const char *gn_reason_name(enum gn_reason why);
 /* Return the name of a member's true state in the table `presence`; @now must not be GN_PARTITIONED. */
 const char *gn_presence_name(enum gn_member_status now);
-/* Return the name of a kind of outage in the table `detection`; @what must not be GN_PRESENT. */
-const char *gn_outage_name(enum gn_member_status what);
+/* Return the name of a kind of absence in the table `detection`; @what must not be GN_PRESENT. */
+const char *gn_absence_name(enum gn_member_status what);
 
 /* Record in the table `belief` that, from time @t on, the node @observer considers the node @subject to be
  * in a different state (alive, suspected, dead or left). */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* One byte per pair of members holds the belief of one about the other. Running counts of these beliefs,
- * by subject and across the partition, make the cost of a change independent of the cluster size. */
+/*
+ * Compares the beliefs of members with the ground truth. One byte per pair of members holds the belief of one
+ * about the other. Running counts of these beliefs, by subject and across the partition, make the cost of a
+ * change independent of the cluster size.
+ */
 #include <string.h>
 
 #include "store/membership/beliefs.h"
@@ -25,7 +28,7 @@ struct member {
 	struct tally held;		 /* beliefs of the other present members about it */
 	uint32_t doubted, declared_dead; /* observers that doubt it falsely; those that consider it dead */
 	size_t detection, alarm;	 /* index + 1 of the latest unsettled entry, or 0 */
-	/* highest incarnation + 1 that was ever doubted; highest that an outage may explain */
+	/* highest incarnation + 1 that was ever doubted; highest that an absence may explain */
 	uint64_t max_doubted, max_explained;
 	gn_time disputed; /* since when some present member has been wrong about it, or GN_NEVER */
 };
@@ -98,7 +101,7 @@ static void mark(struct gn_detection_times *m, gn_dur since, int64_t n, int64_t 
 		m->all = GN_MIN(m->all, since);
 }
 
-/* Update a detection. Return: whether it is settled, because the outage is over and all beliefs are
+/* Update a detection. Return: whether it is settled, because the absence is over and all beliefs are
  * "alive". */
 static bool update_detection(struct gn_detection *d, gn_time t, const struct tally *held)
 {
@@ -241,7 +244,7 @@ static void count_beliefs(struct gn_beliefs *b, uint32_t member, int by)
 	}
 }
 
-/* After its first outage, a member no longer counts as healthy, even for its earlier false alarms. */
+/* After its first absence, a member no longer counts as healthy, even for its earlier false alarms. */
 static void mark_unhealthy(struct gn_beliefs *b, uint32_t member)
 {
 	struct member *m = &b->members[member];
@@ -251,7 +254,7 @@ static void mark_unhealthy(struct gn_beliefs *b, uint32_t member)
 	m->was_absent = true;
 }
 
-static void begin_outage(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status how)
+static void begin_absence(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status how)
 {
 	struct member *m = &b->members[member];
 
@@ -268,7 +271,7 @@ static void begin_outage(struct gn_beliefs *b, gn_time t, uint32_t member, enum 
 	b->present--;
 }
 
-static void end_outage(struct gn_beliefs *b, gn_time t, uint32_t member)
+static void end_absence(struct gn_beliefs *b, gn_time t, uint32_t member)
 {
 	struct member *m = &b->members[member];
 
@@ -286,7 +289,7 @@ static void reset_beliefs(struct gn_beliefs *b, uint32_t member)
 			  b->start_unknown && subject != member ? UNHEARD : GN_ALIVE);
 }
 
-/* A paused member that is killed or leaves has a new outage, which is measured from that time. */
+/* A paused member that is killed or leaves has a new absence, which is measured from that time. */
 static void end_while_paused(struct gn_beliefs *b, gn_time t, uint32_t member, enum gn_member_status how)
 {
 	struct member *m = &b->members[member];
@@ -319,9 +322,9 @@ void gn_beliefs_presence(struct gn_beliefs *b, gn_time t, uint32_t member, enum 
 	if (has_ended(before) && !has_ended(now))
 		reset_beliefs(b, member);
 	if (before == GN_PRESENT)
-		begin_outage(b, t, member, now);
+		begin_absence(b, t, member, now);
 	else if (now == GN_PRESENT)
-		end_outage(b, t, member);
+		end_absence(b, t, member);
 	else if (before == GN_PAUSED)
 		end_while_paused(b, t, member, now);
 	else
@@ -400,7 +403,7 @@ void gn_beliefs_settle(struct gn_beliefs *b)
 /* ---- beliefs ---- */
 
 /*
- * Record a doubt about @m that the observer found itself. If no running member holds a doubt that an outage
+ * Record a doubt about @m that the observer found itself. If no running member holds a doubt that an absence
  * explains, the doubt is new even if its incarnation was doubted before, as happens after restarts.
  */
 static void note_finding(struct member *m, uint64_t incarnation)

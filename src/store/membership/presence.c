@@ -22,7 +22,7 @@ void gn_presence_set(struct gn_presence *p, gn_time t, uint32_t member, enum gn_
 	write_row(p, t, member);
 }
 
-/* A restarted member loses its state, even if it was paused. If it starts paused, its outage continues. */
+/* A restarted member loses its state, even if it was paused. If it starts paused, its absence continues. */
 static void restart_member(struct gn_presence *p, gn_time t, uint32_t member, bool paused)
 {
 	if (p->absence[member] == GN_PAUSED)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Time alone cannot tell which fault caused an outage, so the search also uses the targets of the requests,
- * and which nodes a fault stopped or separated. Faults that this evidence cannot tell apart are all returned.
+ * Searches for the faults that caused a symptom. Time alone cannot tell which fault caused an outage, so the
+ * search also uses the targets of the requests, and which nodes a fault stopped or separated. Faults that
+ * this evidence cannot tell apart are all returned.
  */
 #include "store/service/causes.h"
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The faults of a run, read into memory: where they acted, whom they separated, and which of them are related
+/*
+ * The faults of a run, read into memory: where they acted, whom they separated, and which of them are related
  * to a client or a state. An analysis sees only the related faults, so the others cannot change its result.
+ * They are selected from the recorded traffic, so no rule needs an exception for an idle host.
  */
 #ifndef GN_STORE_SERVICE_FAULTS_H
 #define GN_STORE_SERVICE_FAULTS_H

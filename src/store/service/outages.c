@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * An outage is a period in which a client was due a successful reply and received none. Counting failed
- * requests alone would miss a server that stalls for less than the timeout, and would shorten every longer
- * stall by the timeout, because the requests that are still waiting at its end succeed.
+ * Finds the outages among a client's requests. An outage is a period in which a client was due a successful
+ * reply and received none. Counting failed requests alone would miss a server that stalls for less than the
+ * timeout, and would shorten every longer stall by the timeout, because the requests that are still waiting
+ * at its end succeed.
  *
  * The tolerances in this file keep the summary readable. metrics/evidence.c decides whether a check passes.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The history of one named state in all nodes that have it, as read from run.db, and its two analyses.
- * Times are in ns since the start of the run. */
+/* The history of one named state in all nodes that have it, as read from run.db. agreement.c and leadership.c
+ * analyze it. Times are in ns since the start of the run. */
 #ifndef GN_STORE_SERVICE_STATE_HISTORY_H
 #define GN_STORE_SERVICE_STATE_HISTORY_H
 
@@ -62,6 +62,9 @@ int gn_time_to_agree(sqlite3 *db, const struct gn_state_history *h, int64_t sett
 /* Add to @ret whether the nodes agree on the state @h in the final stretch, which begins at @since. */
 int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
 		       struct gn_err *err);
+
+/* Insert the rows of the table `leadership` for the role @h. */
+int gn_derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);
 
 /* Insert the rows of the tables agreement, convergence and leadership. */
 int gn_derive_states(sqlite3 *db, struct gn_err *err);

@@ -1,21 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/features/usage/sampler.h"
 
-#include <arpa/inet.h>
 #include <poll.h>
 #include <sched.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#include <linux/filter.h>
-#include <linux/if_ether.h>
 #include <linux/if_link.h>
-#include <linux/if_packet.h>
 #include <linux/rtnetlink.h>
 
+#include "live/features/usage/header_ring.h"
 #include "live/fidelity/threads.h"
 #include "live/netlink/netlink.h"
 #include "live/node/program/process.h"
@@ -24,10 +20,10 @@
 #include "util/priority.h"
 #include "util/privileges.h"
 
-/* Turns the kernel's counters, which vanish with a process or an interface, into totals that only grow. */
+/* ---- totals that only grow, from counters that vanish with a process or an interface ---- */
 
 /* The resources of a gossip process, or of the successive runs of a program. */
-struct gn_process_meter {
+struct process_meter {
 	pid_t pid;
 	struct gn_proc_files files;
 	gn_dur cpu;	 /* total so far */
@@ -35,7 +31,7 @@ struct gn_process_meter {
 	uint64_t memory; /* resident bytes */
 };
 
-struct gn_byte_counts {
+struct byte_counts {
 	uint64_t sent, received;
 };
 
@@ -44,7 +40,7 @@ struct gn_byte_counts {
 
 /* Update @m from the process @pid, which is 0 while the node is down. For @reaped_cpu, see
  * gn_process_usage(). */
-static void process_meter_read(struct gn_process_meter *m, pid_t pid, const _Atomic uint64_t *reaped_cpu)
+static void process_meter_read(struct process_meter *m, pid_t pid, const _Atomic uint64_t *reaped_cpu)
 {
 	struct gn_process_usage now = { 0 };
 
@@ -69,7 +65,7 @@ static void process_meter_read(struct gn_process_meter *m, pid_t pid, const _Ato
 }
 
 struct dump {
-	struct gn_byte_counts *counts;
+	struct byte_counts *counts;
 	const struct gn_far_ends *ends;
 	uint32_t netns;
 };
@@ -89,7 +85,7 @@ static int take_interface(const struct nlmsghdr *m, void *context)
 	     attr = mnl_attr_next(attr)) {
 		if (mnl_attr_get_type(attr) != IFLA_STATS_LINK_64)
 			continue;
-		struct gn_byte_counts *c = &d->counts[direction];
+		struct byte_counts *c = &d->counts[direction];
 
 		memcpy(&stats, mnl_attr_get_payload(attr),
 		       GN_MIN(sizeof(stats), (size_t)mnl_attr_get_payload_len(attr)));
@@ -101,7 +97,7 @@ static int take_interface(const struct nlmsghdr *m, void *context)
 
 /* Update @counts, indexed by the link direction in which a node sends, from the far ends in one namespace.
  * @socket is an rtnetlink socket in ends->netns[@netns]. */
-static int byte_counts_read(struct gn_byte_counts *counts, const struct gn_far_ends *ends, uint32_t netns,
+static int byte_counts_read(struct byte_counts *counts, const struct gn_far_ends *ends, uint32_t netns,
 			    int socket, struct gn_err *err)
 {
 	_Alignas(8) char buffer[64] = { 0 };
@@ -113,256 +109,7 @@ static int byte_counts_read(struct gn_byte_counts *counts, const struct gn_far_e
 	return gn_nl_dump(socket, request, take_interface, &(struct dump){ counts, ends, netns }, err);
 }
 
-/*
- * A packet ring (TPACKET_V3) into which the kernel copies the headers of the packets that arrive at the far
- * ends in one namespace.
- *
- * Of the ways to count traffic, this is the only one that an ordinary user has in every kernel that can run a
- * network: the guest kernel has no nf_tables hooks for IP, conntrack forgets short flows and reassembles
- * fragments, and the userspace shaper does not see the links that it bypasses. It also needs no setup for
- * each node.
- *
- * Copying every header would cost a bulk transfer a sixth of its throughput. Of the large frames of a sender
- * that is that busy, the ring therefore takes a random sample, as sFlow does (RFC 3176).
- */
-
-enum { GN_BULK_SENDERS_MAX = 32 };
-
-struct gn_header_ring {
-	const struct gn_far_ends *ends; /* borrowed */
-	uint32_t netns;			/* index in ends->netns */
-	int fd;				/* readable when a block of packets is ready */
-	uint8_t *blocks;
-	uint32_t n_blocks, block; /* @block is read next */
-	uint32_t index, offset;	  /* of the next packet in that block */
-	uint64_t read, marked;	  /* numbers of packets since the ring was opened */
-	uint64_t estimated;	  /* packets that were counted from a sample */
-	uint32_t *large;	  /* by link direction: the number of large frames since @window_began */
-	gn_time window_began;
-	uint32_t bulk[GN_BULK_SENDERS_MAX], n_bulk; /* the link directions that are sampled */
-};
-
-enum { BLOCK_BYTES = 32 << 10, FRAME_BYTES = 256 };
-enum { RETIRE_MS = 25 }; /* after this time, the kernel hands over a block that is not full */
-enum { RANGES_MAX = 128, RANGE = 4, PROLOGUE = 6, EPILOGUE = 10 };
-
-/* A direction is sampled from BULK_FRAMES large frames in a WINDOW on, until it has half as many. */
-#define WINDOW (100 * GN_MSEC)
-enum { LARGE_BYTES = 1000, BULK_FRAMES = 2000, ONE_IN = 8 };
-enum { SAMPLED_BYTES = GN_FLOW_HEADER_BYTES + 1 }; /* this snapshot length marks a frame of the sample */
-
-/* Write the end of the filter, which takes a frame if bit 0 of A is set. Return: the number of instructions.
- */
-static uint16_t put_verdict(const struct gn_header_ring *r, struct sock_filter *code)
-{
-	const uint8_t bulk = (uint8_t)r->n_bulk;
-	uint16_t n = 0;
-
-	code[n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 1, 0, bulk + 7);
-	code[n++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0);
-	code[n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, LARGE_BYTES, 0, bulk + 1);
-	code[n++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_MEM, 0);
-	for (uint8_t i = 0; i < bulk; i++)
-		code[n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K,
-							 r->bulk[i] ^ r->ends->flip, bulk - i, 0);
-	code[n++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, GN_FLOW_HEADER_BYTES);
-	code[n++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-						 (uint32_t)(SKF_AD_OFF + SKF_AD_RANDOM));
-	code[n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, ONE_IN - 1, 1, 0);
-	code[n++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SAMPLED_BYTES);
-	code[n++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
-	return n;
-}
-
-/* Return which of the two interfaces of @link are far ends in the ring's namespace, as a mask of the bits 1
- * (the lower index) and 2. */
-static uint32_t wanted_ends(const struct gn_header_ring *r, uint32_t link)
-{
-	const uint32_t first = r->ends->first_ifindex + 2 * link;
-
-	return (gn_far_end_direction(r->ends, r->netns, first) != GN_NONE ? 1 : 0) |
-	       (gn_far_end_direction(r->ends, r->netns, first + 1) != GN_NONE ? 2 : 0);
-}
-
-/* Keep out what switches send, with one test for each range of links that are alike. The last possible range
- * takes all that remain. */
-static int attach_filter(const struct gn_header_ring *r)
-{
-	const uint32_t links = r->ends->n_directions / 2;
-	/* A is the position among the interfaces of links, and X is its parity. */
-	struct sock_filter code[PROLOGUE + RANGE * RANGES_MAX + EPILOGUE + GN_BULK_SENDERS_MAX] = {
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_IFINDEX)),
-		BPF_STMT(BPF_ALU | BPF_SUB | BPF_K, r->ends->first_ifindex),
-		BPF_STMT(BPF_ST, 0),
-		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 1),
-		BPF_STMT(BPF_MISC | BPF_TAX, 0),
-		BPF_STMT(BPF_LD | BPF_MEM, 0),
-	};
-	uint16_t n = PROLOGUE;
-
-	for (uint32_t link = 0; link < links;) {
-		const bool is_last = n == PROLOGUE + RANGE * (RANGES_MAX - 1);
-		const uint32_t wanted = is_last ? 3 : wanted_ends(r, link);
-
-		while (link < links && (is_last || wanted_ends(r, link) == wanted))
-			link++;
-		code[n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 2 * link, 3, 0);
-		code[n++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_IMM, wanted);
-		code[n++] = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_RSH | BPF_X, 0);
-		code[n++] = (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0);
-	}
-	code[n++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
-	for (uint32_t jump = PROLOGUE + RANGE - 1; jump < n; jump += RANGE)
-		code[jump].k = n - jump - 1;
-	n += put_verdict(r, code + n);
-	return setsockopt(r->fd, SOL_SOCKET, SO_ATTACH_FILTER, &(struct sock_fprog){ n, code },
-			  sizeof(struct sock_fprog));
-}
-
-static int set_option(int fd, int option, int value)
-{
-	return setsockopt(fd, SOL_PACKET, option, &value, sizeof(value));
-}
-
-/* Open a ring of @bytes in the caller's namespace, which is ends->netns[@netns]. The ring lasts until the
- * process exits. Return: 0 or -errno. */
-static int header_ring_open(struct gn_header_ring *r, const struct gn_far_ends *ends, uint32_t netns,
-			    uint32_t bytes)
-{
-	const struct sockaddr_ll all = { .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL) };
-	const struct tpacket_req3 ring = { .tp_block_size = BLOCK_BYTES,
-					   .tp_block_nr = bytes / BLOCK_BYTES,
-					   .tp_frame_size = FRAME_BYTES,
-					   .tp_frame_nr = bytes / BLOCK_BYTES * (BLOCK_BYTES / FRAME_BYTES),
-					   .tp_retire_blk_tov = RETIRE_MS };
-	GN_CLEANUP(gn_close_p) int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-	*r = (struct gn_header_ring){ .ends = ends, .netns = netns, .fd = fd, .n_blocks = ring.tp_block_nr };
-	if (fd < 0 || set_option(fd, PACKET_VERSION, TPACKET_V3) ||
-	    set_option(fd, PACKET_IGNORE_OUTGOING, 1) || attach_filter(r) ||
-	    setsockopt(fd, SOL_PACKET, PACKET_RX_RING, &ring, sizeof(ring)) ||
-	    bind(fd, (const struct sockaddr *)&all, sizeof(all)))
-		return -errno;
-	r->blocks = mmap(NULL, (size_t)r->n_blocks * BLOCK_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	if (r->blocks == MAP_FAILED)
-		return -errno;
-	r->large = gn_alloc(ends->n_directions, sizeof(*r->large));
-	gn_steal_fd(&fd);
-	return 0;
-}
-
-/* If the filter cannot be replaced, the old one stays, and its frames still say what they stand for. */
-static void begin_sampling(struct gn_header_ring *r, uint32_t direction)
-{
-	for (uint32_t i = 0; i < r->n_bulk; i++)
-		if (r->bulk[i] == direction)
-			return;
-	if (r->n_bulk == GN_BULK_SENDERS_MAX)
-		return;
-	r->bulk[r->n_bulk++] = direction;
-	attach_filter(r);
-}
-
-static void advance_window(struct gn_header_ring *r)
-{
-	const gn_dur elapsed = gn_now() - r->window_began;
-	const uint32_t before = r->n_bulk;
-
-	if (elapsed < WINDOW)
-		return;
-	for (uint32_t i = r->n_bulk; i--;)
-		if (r->large[r->bulk[i]] * WINDOW / elapsed < BULK_FRAMES / 2)
-			r->bulk[i] = r->bulk[--r->n_bulk];
-	if (r->n_bulk != before)
-		attach_filter(r);
-	memset(r->large, 0, r->ends->n_directions * sizeof(*r->large));
-	r->window_began += elapsed;
-}
-
-/* Set r->marked to the number of packets that have entered the ring. All of them become readable within some
- * tens of milliseconds. Return: how many packets found the ring full since the previous call. */
-static uint32_t header_ring_mark(struct gn_header_ring *r)
-{
-	struct tpacket_stats_v3 stats = { .tp_packets = 0 };
-	socklen_t size = sizeof(stats);
-
-	getsockopt(r->fd, SOL_PACKET, PACKET_STATISTICS, &stats, &size);
-	r->marked += stats.tp_packets - stats.tp_drops;
-	return stats.tp_drops;
-}
-
-/* Queue the event that a segment shows, if there is one. @sent is a time of CLOCK_REALTIME. */
-static void add_segment(struct gn_sampler_memory *m, const struct gn_tcp_segment *s, gn_time sent)
-{
-	static struct gn_tcp_events events;
-	const enum gn_tcp_event event = gn_tcp_events_add(&events, s, sent);
-
-	if (!event || !m->start)
-		return;
-	const int64_t t = (int64_t)(sent - gn_wall_now() + gn_now() - m->start);
-	const uint64_t n = m->connections_queued;
-	struct gn_connection_row *oldest = &m->connections[n % GN_CONNECTION_ROWS];
-
-	if (t < 0)
-		return;
-	if (n - m->connections_taken >= GN_CONNECTION_ROWS ||
-	    (oldest->event && (gn_dur)t < oldest->t + GN_SEC)) {
-		m->connections_left_out++;
-		return;
-	}
-	*oldest = (struct gn_connection_row){ (gn_dur)t, s->src, s->dst, s->port, (uint16_t)event };
-	m->connections_queued++;
-}
-
-static void add_packet(struct gn_header_ring *r, const struct tpacket3_hdr *h,
-		       const struct gn_sampler_options *o, struct gn_flows *flows)
-{
-	const struct sockaddr_ll *from = (const void *)((const uint8_t *)h + TPACKET_ALIGN(sizeof(*h)));
-	const uint32_t direction = gn_far_end_direction(r->ends, r->netns, (uint32_t)from->sll_ifindex);
-	const uint32_t count = h->tp_snaplen == SAMPLED_BYTES ? ONE_IN : 1;
-
-	if (direction == GN_NONE)
-		return;
-	if (count > 1)
-		r->estimated += count;
-	if (h->tp_len >= LARGE_BYTES && (r->large[direction] += count) >= BULK_FRAMES && count == 1)
-		begin_sampling(r, direction);
-	const struct gn_tcp_segment segment =
-		gn_flows_add(flows, &(struct gn_sent_packet){ .node = gn_sender_of(o->t, direction),
-							      .ethertype = ntohs(from->sll_protocol),
-							      .size = h->tp_len + ETH_HLEN,
-							      .header = (const uint8_t *)h + h->tp_net,
-							      .header_size = h->tp_snaplen,
-							      .count = count });
-
-	if (segment.header)
-		add_segment(o->memory, &segment, h->tp_sec * GN_SEC + h->tp_nsec);
-}
-
-/* Add the readable packets to @flows, but at most one block, and only while r->read is below @until. */
-static void header_ring_read(struct gn_header_ring *r, uint64_t until, const struct gn_sampler_options *o,
-			     struct gn_flows *flows)
-{
-	uint8_t *start = r->blocks + (size_t)r->block * BLOCK_BYTES;
-	struct tpacket_hdr_v1 *block = &((struct tpacket_block_desc *)(void *)start)->hdr.bh1;
-
-	advance_window(r);
-	if (!(__atomic_load_n(&block->block_status, __ATOMIC_ACQUIRE) & TP_STATUS_USER))
-		return;
-	if (!r->index)
-		r->offset = block->offset_to_first_pkt;
-	for (; r->index < block->num_pkts; r->index++, r->read++) {
-		const struct tpacket3_hdr *h = (const void *)(start + r->offset);
-
-		if (r->read >= until)
-			return;
-		add_packet(r, h, o, flows);
-		r->offset += h->tp_next_offset;
-	}
-	__atomic_store_n(&block->block_status, TP_STATUS_KERNEL, __ATOMIC_RELEASE);
-	r->block = (r->block + 1) % r->n_blocks;
-	r->index = 0;
-}
+/* ---- the state of the sampler ---- */
 
 #define SAMPLER_USER UINT32_C(0x0ffdfffd) /* added to GN_NODE_UID */
 /* The sampler outranks the nodes, so it works in short slices and leaves them most of its CPU meanwhile. */
@@ -383,9 +130,9 @@ enum {
 };
 
 struct node {
-	struct gn_process_meter gossip, program;
+	struct process_meter gossip, program;
 	gn_dur cpu_before; /* totals at time zero */
-	struct gn_byte_counts bytes_before;
+	struct byte_counts bytes_before;
 };
 
 struct sampler {
@@ -393,8 +140,8 @@ struct sampler {
 	const struct gn_topology *t;
 	struct gn_sampler_memory *m;
 	struct node *nodes;
-	struct gn_byte_counts *bytes; /* by link direction */
-	int *sockets;		      /* rtnetlink, by namespace of far ends */
+	struct byte_counts *bytes; /* by link direction */
+	int *sockets;		   /* rtnetlink, by namespace of far ends */
 	struct gn_header_ring rings[RINGS_MAX];
 	uint32_t n_rings;
 	struct gn_flows *flows;
@@ -475,7 +222,7 @@ static void read_packets(struct sampler *s, gn_time until)
 	if (fds[0].revents && read(fds[0].fd, &call, 1) <= 0)
 		_exit(EXIT_FAILURE);
 	for (struct gn_header_ring *r = s->rings; r < s->rings + s->n_rings; r++) {
-		header_ring_read(r, s->at_mark ? r->marked : UINT64_MAX, s->o, s->flows);
+		gn_header_ring_read(r, s->at_mark ? r->marked : UINT64_MAX, s->o, s->flows);
 		reached &= !is_before_mark(r);
 	}
 	if (s->at_mark && reached)
@@ -485,7 +232,7 @@ static void read_packets(struct sampler *s, gn_time until)
 static void mark_rings(struct sampler *s)
 {
 	for (uint32_t i = 0; i < s->n_rings; i++)
-		s->m->missed += header_ring_mark(&s->rings[i]);
+		s->m->missed += gn_header_ring_mark(&s->rings[i]);
 	s->at_mark = s->n_rings;
 }
 
@@ -559,7 +306,7 @@ static void queue_node(struct sampler *s, uint32_t node, bool has_bytes, bool se
 	const struct gn_node *planned = &s->t->nodes[node];
 	struct node *n = &s->nodes[node];
 	const gn_dur cpu = n->gossip.cpu + n->program.cpu;
-	struct gn_byte_counts bytes = { 0 };
+	struct byte_counts bytes = { 0 };
 
 	for (uint32_t k = 0; k < planned->n_ports; k++) {
 		const struct gn_port *port = &s->t->ports[planned->first_port + k];
@@ -713,7 +460,7 @@ static int open_sockets(struct sampler *s, struct gn_err *err)
 			return r;
 		if (i < rings && !ring_error)
 			ring_error =
-				header_ring_open(&s->rings[i], ends, i, RING_MEMORY / (i ? 2 * rings : 2));
+				gn_header_ring_open(&s->rings[i], ends, i, RING_MEMORY / (i ? 2 * rings : 2));
 	}
 	s->n_rings = ring_error ? 0 : rings;
 	if (ring_error)

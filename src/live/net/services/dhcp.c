@@ -121,6 +121,8 @@ int gn_udhcpc_hook(const char *event, struct gn_err *err)
 		       : 0;
 }
 
+/* ---- applying a lease ---- */
+
 /* A static gateway has metric 0 and takes precedence; DHCP gateways follow in interface order. */
 enum { FIRST_METRIC = 100 };
 
@@ -133,7 +135,6 @@ static void close_batch(struct gn_nl_batch **b)
 /* The caller closes *@ret, even after a failure. */
 static int open_batch(int netns, struct gn_nl_batch **ret, struct gn_err *err)
 {
-
 	*ret = gn_alloc(1, sizeof(**ret));
 	(*ret)->fd = -1;
 	return gn_netns_socket(netns, &(*ret)->fd, err);

@@ -2,6 +2,9 @@
 /*
  * DHCP and DNS with `lan: ethernet`: runs the clients and servers of the nodes, and applies the address,
  * default route and name server of each lease. One dnsmasq process is both servers of a node.
+ *
+ * The client is BusyBox udhcpc. It calls the hook `gossipnet dhcp-hook`, which sends the lease to the run's
+ * main process. Neither udhcpc nor the hook has the privilege to set an address.
  */
 #ifndef GN_LIVE_NET_SERVICES_DHCP_H
 #define GN_LIVE_NET_SERVICES_DHCP_H
@@ -9,12 +12,6 @@
 #include "live/net/daemons/daemon.h"
 #include "live/net/network.h"
 #include "topo/ethernet.h"
-
-/*
- * DHCP clients of emulated nodes. BusyBox udhcpc runs the protocol and calls the hook `gossipnet
- * dhcp-hook`, which sends the lease to the run's main process. Neither udhcpc nor the hook has the
- * privilege to set an address.
- */
 
 /* A DHCP lease. Addresses are IPv4 in host byte order; 0 means none. */
 struct gn_lease {

@@ -8,10 +8,8 @@
 #include "topo/ethernet.h"
 #include "topo/graph.h"
 
-/* The OSPF adjacencies and FRR configuration of a topology, for one address family. All routers are in
- * area 0. */
-
-struct gn_ospf_area {
+/* The OSPF adjacencies of a topology, for one address family. All routers are in area 0. */
+struct ospf_area {
 	const struct gn_topology *t;
 	uint8_t family;
 	uint32_t *routers; /* per network segment: number of OSPF interfaces attached to it */
@@ -57,12 +55,12 @@ static bool ospf_runs_in(const struct gn_topology *t, uint32_t node, uint8_t fam
 
 /* Compute which routers and network segments of @t take part in OSPF for the address @family, and how they
  * are connected. */
-static void ospf_area_init(struct gn_ospf_area *a, const struct gn_topology *t, uint8_t family)
+static void ospf_area_init(struct ospf_area *a, const struct gn_topology *t, uint8_t family)
 {
 	const uint32_t n = t->n_nodes + t->ethernet->n_segments;
 
-	*a = (struct gn_ospf_area){ t, family, gn_alloc(n, sizeof(*a->routers)),
-				    gn_alloc(n, sizeof(*a->components)) };
+	*a = (struct ospf_area){ t, family, gn_alloc(n, sizeof(*a->routers)),
+				 gn_alloc(n, sizeof(*a->components)) };
 	for (uint32_t v = 0; v < n; v++)
 		a->components[v] = v;
 	for (const struct gn_interface *i = NULL; (i = gn_next_interface(t, i));) {
@@ -76,7 +74,7 @@ static void ospf_area_init(struct gn_ospf_area *a, const struct gn_topology *t, 
 		a->components[v] = gn_find_root(a->components, v);
 }
 
-static void ospf_area_done(struct gn_ospf_area *a)
+static void ospf_area_done(struct ospf_area *a)
 {
 	free(a->routers);
 	free(a->components);
@@ -85,7 +83,7 @@ static void ospf_area_done(struct gn_ospf_area *a)
 /* Return the minimum number of OSPF adjacencies that the router @node forms.
  *
  * RFC 2328, 10.4: on a broadcast segment, a router is adjacent to the designated router and its backup. */
-static uint32_t ospf_adjacencies(const struct gn_ospf_area *a, uint32_t node)
+static uint32_t ospf_adjacencies(const struct ospf_area *a, uint32_t node)
 {
 	const struct gn_setup *s = &a->t->ethernet->setups[node];
 	uint32_t n = 0;
@@ -99,12 +97,12 @@ static uint32_t ospf_adjacencies(const struct gn_ospf_area *a, uint32_t node)
 /* ---- FRR configuration ---- */
 
 struct router {
-	const struct gn_ospf_area *area;
+	const struct ospf_area *area;
 	uint32_t node;
 };
 
 /* A segment with two routers needs no election, and a segment with one router needs no hello packets. */
-static void write_interface(FILE *f, const struct gn_ospf_area *a, const struct gn_interface *i)
+static void write_interface(FILE *f, const struct ospf_area *a, const struct gn_interface *i)
 {
 	const char *ospf = a->family == AF_INET ? "ip ospf" : "ipv6 ospf6";
 
@@ -122,7 +120,7 @@ static void write_interface(FILE *f, const struct gn_ospf_area *a, const struct 
 static void write_router(const void *context, FILE *f)
 {
 	const struct router *r = context;
-	const struct gn_ospf_area *a = r->area;
+	const struct ospf_area *a = r->area;
 	const struct gn_setup *s = &a->t->ethernet->setups[r->node];
 	/* a node's addresses may be duplicated or missing */
 	const struct gn_ip id = gn_ip_from_u32(r->node + 1, 32);
@@ -160,7 +158,7 @@ struct ospf {
 	struct gn_network *net;
 	const struct gn_topology *t;
 	const struct gn_cancel_check *waiter;
-	struct gn_ospf_area areas[VERSIONS];
+	struct ospf_area areas[VERSIONS];
 	struct gn_daemon **zebras; /* by node; the other FRR daemons share zebra's /run */
 };
 
@@ -292,7 +290,7 @@ static bool has_route_to(const struct routes *all, const struct gn_ip *ip)
 static int check_router(const struct ospf *o, uint32_t node, size_t version, struct routes *routes,
 			struct gn_err *err)
 {
-	const struct gn_ospf_area *a = &o->areas[version];
+	const struct ospf_area *a = &o->areas[version];
 	const uint32_t expected = ospf_adjacencies(a, node);
 	const uint32_t full = expected ? full_neighbors(o->zebras[node], &versions[version]) : 0;
 	const char *name = o->t->nodes[node].name;

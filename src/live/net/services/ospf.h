@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Dynamic routing for `routing: ospf`: runs FRR's zebra, ospfd and ospf6d in each node that forwards
- * packets. */
+/* Dynamic routing for `routing: ospf`: configures and runs FRR's zebra, ospfd and ospf6d in each node that
+ * forwards packets, and waits until the routes have converged. */
 #ifndef GN_LIVE_NET_SERVICES_OSPF_H
 #define GN_LIVE_NET_SERVICES_OSPF_H
 

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* Judges the checks of addresses, subnets and VLANs, from the addresses that the nodes actually hold. */
+#ifndef GN_LIVE_CHECKS_ADDRESSES_H
+#define GN_LIVE_CHECKS_ADDRESSES_H
+
+#include "live/net/network.h"
+#include "topo/addresses.h"
+#include "topo/check.h"
+
+struct gn_held_addresses {
+	struct gn_held_address {
+		struct gn_ip ip;
+		struct gn_attachment at;
+	} * all; /* the caller frees it, even after a failure */
+	size_t n, cap;
+};
+
+/* Read a node's addresses from the kernel, except loopback and IPv6 link-local ones. @ret must be zeroed. */
+int gn_held_addresses_read(const struct gn_topology *t, const struct gn_network *net, uint32_t node,
+			   struct gn_held_addresses *ret, struct gn_err *err);
+
+/* Return whether the check @c holds, and otherwise set @why. @held has the addresses by node. */
+bool gn_check_addressing(const struct gn_topology *t, const struct gn_check *c,
+			 const struct gn_held_addresses *held, struct gn_err *why);
+
+#endif
