@@ -5,7 +5,6 @@
  */
 #include <inttypes.h>
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -237,8 +236,10 @@ static void write_quoted(FILE *f, const char *text)
 
 /* Translate the arguments into the YAML value of a topology's `capture:` key. A,B always names a link; A-B
  * names a link unless a node or group has that name. */
-static int write_plan(FILE *f, const struct gn_options *o, char **args, int n, struct gn_err *err)
+static int make_plan(const struct gn_options *o, char **args, int n, char **ret, struct gn_err *err)
 {
+	struct gn_string plan;
+	FILE *f = gn_string_begin(&plan);
 	GN_CLEANUP(gn_node_names_done) struct gn_node_names nodes = { 0 };
 	int r = strchr(args[1], ',') ? -ENOENT : gn_exec_nodes(args[0], args[1], &nodes, err);
 
@@ -256,14 +257,6 @@ static int write_plan(FILE *f, const struct gn_options *o, char **args, int n, s
 		write_quoted(f, args[i]);
 	}
 	fprintf(f, n > 2 ? "'}" : "}");
-	return r;
-}
-
-static int make_plan(const struct gn_options *o, char **args, int n, char **ret, struct gn_err *err)
-{
-	struct gn_string plan;
-	const int r = write_plan(gn_string_begin(&plan), o, args, n, err);
-
 	*ret = gn_string_finish(&plan);
 	return r;
 }

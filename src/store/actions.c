@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "util/alloc.h"
-
 /* The manual actions of an old result, with their durations.
  * The table `fault` has the end of a cut, a partition or a "set". A "set" that others hid for a while
  * has a further row for each return, and in a result without that table, it ends at the next "reset".

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/curves.h"
 
-#include <stdlib.h>
-
 #include "store/reader.h"
 
 void gn_curves_done(struct gn_curves *c)

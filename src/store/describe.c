@@ -5,7 +5,6 @@
  * results of single inserts are not tested.
  */
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "config/keys.h"
 #include "store/messages.h"
@@ -13,9 +12,9 @@
 #include "store/store.h"
 #include "topo/client.h"
 #include "topo/ethernet.h"
-#include "topo/regions.h"
-#include "topo/paths.h"
 #include "topo/load/warnings.h"
+#include "topo/paths.h"
+#include "topo/regions.h"
 
 #define PPM 1e6
 

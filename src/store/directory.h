@@ -9,7 +9,6 @@
 
 #include "topo/topology.h"
 #include "util/cleaner.h"
-#include "util/err.h"
 
 #define GN_CAPTURE_FILE "packets.pcapng"
 #define GN_START_FAILED "start-failed" /* the file that marks the directory of a run that did not start */

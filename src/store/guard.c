@@ -30,7 +30,6 @@
 
 static int lock_shared(int fd)
 {
-	const struct timespec pause = { .tv_nsec = LOCK_WAIT_MS * 1000000L };
 	struct flock lock = {
 		.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_start = SHARED_FIRST, .l_len = SHARED_SIZE
 	};
@@ -38,7 +37,7 @@ static int lock_shared(int fd)
 	for (int i = 0; fcntl(fd, F_OFD_SETLK, &lock) < 0; i++) {
 		if ((errno != EAGAIN && errno != EACCES) || i == LOCK_TRIES)
 			return -errno;
-		nanosleep(&pause, NULL);
+		usleep(LOCK_WAIT_MS * 1000);
 	}
 	return 0;
 }

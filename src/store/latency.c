@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/latency.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-#include "util/util.h"
 
 enum { STEPS = 200, TIME_STEPS = 20 };
 

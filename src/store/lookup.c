@@ -14,11 +14,6 @@ static char *with_file(const char *path, const char *name)
 	return access(db, F_OK) == 0 ? realpath(path, NULL) : NULL;
 }
 
-static char *with_database(const char *path)
-{
-	return with_file(path, "run.db");
-}
-
 struct entries {
 	struct dirent **of;
 	int n;
@@ -59,7 +54,7 @@ static char *latest_of_file(const char *path)
 
 	if (gn_ends_with(name, ".yaml") && strlen(name) > strlen(".yaml"))
 		latest = gn_format("results/%.*s/latest", (int)(strlen(name) - strlen(".yaml")), name);
-	return latest ? with_database(latest) : NULL;
+	return latest ? with_file(latest, "run.db") : NULL;
 }
 
 /* Return the result directory for a run.db, a topology file, or any other file next to a run.db. */
@@ -72,7 +67,7 @@ static char *dir_of_file(const char *path)
 	if (found || !slash)
 		return found;
 	*slash = '\0';
-	return with_database(dir);
+	return with_file(dir, "run.db");
 }
 
 static bool strip_suffix(char *text, const char *suffix)
@@ -109,7 +104,7 @@ int gn_result_dir_find(const char *run, char **ret, struct gn_err *err)
 	char *found = NULL;
 
 	if (stat(run, &st) == 0 && S_ISDIR(st.st_mode)) {
-		found = with_database(run);
+		found = with_file(run, "run.db");
 		if (!found) { /* the user may have given results/<name> */
 			free(latest);
 			latest = gn_format("%s/latest", run);
@@ -123,7 +118,7 @@ int gn_result_dir_find(const char *run, char **ret, struct gn_err *err)
 				       run);
 	}
 	if (!found)
-		found = with_database(latest);
+		found = with_file(latest, "run.db");
 	if (!found) {
 		GN_CLEANUP(gn_free_p) char *nearest = nearest_run(run);
 		GN_CLEANUP(gn_free_p) char *study = dir_of_study(run);

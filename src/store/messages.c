@@ -2,10 +2,8 @@
 #include "store/messages.h"
 
 #include <math.h>
-#include <stdio.h>
 
 #include "store/reader.h"
-#include "util/util.h"
 
 bool gn_run_has_streams(sqlite3 *db)
 {

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "topo/load/warnings.h"
 #include "topo/schedule/components.h"
 #include "topo/schedule/selectors.h"
-#include "topo/load/warnings.h"
 
 enum { EXECUTED = 1 << 0, UNREACHED = 1 << 1, HAS_HIT = 1 << 2 };
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "store/tree.h"
-#include "util/alloc.h"
 #include "util/walk.h"
 
 /* Return whether the walk of a result is at volumes or nodes/NAME/DIR. The walk goes no deeper than that. */

@@ -5,10 +5,8 @@
 #define GN_STORE_READER_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 #include "store/row.h"
-#include "util/err.h"
 
 /**
  * gn_run_open() - open a run.db for reading.

@@ -56,4 +56,9 @@ static inline struct gn_value gn_id(uint32_t id)
 	return id == GN_NONE ? GN_NULL : gn_integer((int64_t)id + 1);
 }
 
+static inline struct gn_value gn_if_known(bool is_known, uint64_t value)
+{
+	return is_known ? gn_integer((int64_t)value) : GN_NULL;
+}
+
 #endif

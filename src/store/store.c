@@ -15,7 +15,6 @@
 
 #include <assert.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -423,8 +422,6 @@ struct gn_store *gn_store_create_forwarding(struct gn_store_sink *sink)
  * briefly and then give up: the file is complete together with its log, and the last reader cleans up. */
 static int leave_wal(struct gn_store *s, struct gn_err *err)
 {
-	const struct timespec pause = { .tv_nsec = LEAVE_WAL_WAIT_MS * 1000000L };
-
 	for (int i = 0; i < LEAVE_WAL_TRIES; i++) {
 		int rc = sqlite3_exec(s->db, "PRAGMA journal_mode = DELETE", NULL, NULL, NULL);
 
@@ -432,7 +429,7 @@ static int leave_wal(struct gn_store *s, struct gn_err *err)
 			return 0;
 		if (rc != SQLITE_BUSY && rc != SQLITE_LOCKED)
 			return fail_with_sqlite(s, err);
-		nanosleep(&pause, NULL);
+		usleep(LEAVE_WAL_WAIT_MS * 1000);
 	}
 	return 0;
 }

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 
 #include "util/container_ids.h"
-#include "util/util.h"
 #include "util/walk.h"
 
 /* A path, split so that a process with other IDs can reach the tree. */

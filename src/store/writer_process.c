@@ -19,7 +19,6 @@
 #include "util/log.h"
 #include "util/priority.h"
 #include "util/spawn.h"
-#include "util/time.h"
 
 #define RING		(UINT64_C(32) << 20) /* bytes, enough for about 250,000 arrivals */
 #define COMMIT_INTERVAL (250 * GN_MSEC)	     /* a killed run loses less than a second of results */

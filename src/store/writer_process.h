@@ -4,8 +4,6 @@
 #ifndef GN_STORE_WRITER_PROCESS_H
 #define GN_STORE_WRITER_PROCESS_H
 
-#include <stdbool.h>
-
 #include "store/store.h"
 
 struct gn_writer_process;

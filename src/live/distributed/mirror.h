@@ -7,7 +7,6 @@
 #ifndef GN_LIVE_DISTRIBUTED_MIRROR_H
 #define GN_LIVE_DISTRIBUTED_MIRROR_H
 
-#include "live/channel/dispatcher.h"
 #include "live/collector/collector.h"
 #include "live/distributed/clocks.h"
 #include "live/process/processes.h"

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "util/loop.h"
 #include "util/printable.h"
 #include "util/walk.h"
 

@@ -147,22 +147,20 @@ void gn_machine_paths_measure(struct gn_machine_paths *p, struct gn_measures *me
 				     .detail = lost ? p->lossiest.text : NULL };
 }
 
-static struct gn_value known(bool is_known, uint64_t value)
-{
-	return is_known ? gn_integer((int64_t)value) : GN_NULL;
-}
-
 static void write_pair(const struct gn_machine_paths *p, uint32_t pair, struct gn_store *store)
 {
 	const struct gn_tunnel_path *path = &p->measured[pair];
 	const bool counted = is_counted(p), works = path->transit != GN_NEVER;
 
 	gn_store_row(store, GN_TABLE_TUNNEL,
-		     GN_ROW(gn_id(pair / machines(p)), gn_id(pair % machines(p)), known(works, path->transit),
-			    known(p->crossings[pair].links, p->crossings[pair].allowed),
-			    known(works, path->datagram_bytes), known(counted, p->counters[pair].sent),
-			    known(counted, lost_frames(p, pair)), known(counted, at_receiver(p, pair)->late),
-			    known(counted, at_receiver(p, pair)->lateness_max)));
+		     GN_ROW(gn_id(pair / machines(p)), gn_id(pair % machines(p)),
+			    gn_if_known(works, path->transit),
+			    gn_if_known(p->crossings[pair].links, p->crossings[pair].allowed),
+			    gn_if_known(works, path->datagram_bytes),
+			    gn_if_known(counted, p->counters[pair].sent),
+			    gn_if_known(counted, lost_frames(p, pair)),
+			    gn_if_known(counted, at_receiver(p, pair)->late),
+			    gn_if_known(counted, at_receiver(p, pair)->lateness_max)));
 }
 
 static void write_rejected(const struct gn_machine_paths *p, uint32_t machine, struct gn_store *store)

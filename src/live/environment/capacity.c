@@ -3,16 +3,15 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 
-#include "live/process/cgroups.h"
 #include "live/checks/checks.h"
 #include "live/net/routes.h"
 #include "live/net/services/dns_server.h"
-#include "live/node/gossip/streams.h"
 #include "live/net/services/services.h"
+#include "live/node/gossip/streams.h"
+#include "live/process/cgroups.h"
 #include "topo/check.h"
 #include "topo/client.h"
 #include "topo/ethernet.h"

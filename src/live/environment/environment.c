@@ -3,9 +3,7 @@
 
 #include <pwd.h>
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 
 #include "live/disks/disks.h"
 #include "live/environment/capacity.h"
@@ -18,8 +16,6 @@
 #include "live/uml/vm.h"
 #include "topo/check.h"
 #include "topo/load/load.h"
-#include "topo/command.h"
-#include "topo/topology.h"
 #include "util/compat.h"
 #include "util/log.h"
 #include "util/priority.h"
@@ -115,10 +111,7 @@ static int check_sysctls(const struct gn_topology *t, struct gn_err *err)
 
 static bool has_sandbox(const struct gn_topology *t)
 {
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		if (t->nodes[v].program)
-			return true;
-	return t->n_commands || t->n_clients || gn_any_check_pings(t);
+	return gn_has_programs(t) || t->n_commands || t->n_clients || gn_any_check_pings(t);
 }
 
 /* The kernel refuses a new /proc in a user namespace if parts of the existing one are hidden. */

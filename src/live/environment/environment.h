@@ -10,7 +10,6 @@
 
 #include "topo/topology.h"
 #include "util/environment.h"
-#include "util/err.h"
 
 struct gn_kernel_feature;
 

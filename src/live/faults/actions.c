@@ -5,7 +5,6 @@
 #include "live/faults/disk.h"
 #include "live/faults/files.h"
 #include "live/shaper/shaper.h"
-#include "util/alloc.h"
 
 /* ---- recording ---- */
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses the nodes for the selectors of an entry that is due, and records the choice. The entry is then
  * planned with their names, like a manual one, so no action needs code for selectors. */
-#include "live/faults/orders.h"
 #include "live/collector/states.h"
+#include "live/faults/orders.h"
 #include "util/log.h"
 #include "util/printable.h"
 

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "live/faults/injector.h"
-#include "util/alloc.h"
 
 #define ENDS_PREFIX "end"
 

@@ -3,7 +3,6 @@
 
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/clock/tracer.h"
-#include "live/node/faults/setup.h"
 #include "topo/clock.h"
 #include "util/printable.h"
 #include "util/proc.h"

@@ -3,7 +3,6 @@
 
 #include "live/faults/programs.h"
 #include "topo/schedule/selectors.h"
-#include "util/alloc.h"
 
 #define STOP_TIMEOUT  (10 * GN_SEC) /* runners kill commands that need more than a second to stop */
 #define ABORT_TIMEOUT GN_SEC	    /* limit for the reports of commands that were killed */

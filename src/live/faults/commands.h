@@ -7,7 +7,6 @@
 #ifndef GN_LIVE_FAULTS_COMMANDS_H
 #define GN_LIVE_FAULTS_COMMANDS_H
 
-#include "live/process/command_runners.h"
 #include "live/faults/faults.h"
 
 struct gn_live_commands;

@@ -11,7 +11,7 @@ static void record_if_unpublished(struct gn_live_faults *c, uint32_t e, gn_time 
 	char text[GN_PAYLOAD_MAX + 1];
 	struct gn_event_plan plan;
 
-	if (!gn_collector_event(c->o.collector, e, &plan, text))
+	if (!gn_collector_event(c->o.collector, e, &plan, text) || (int64_t)plan.at > (int64_t)now)
 		return;
 	const bool lost = gn_collector_is_lost(c->o.collector, e, now);
 
@@ -30,11 +30,9 @@ static void record_if_unpublished(struct gn_live_faults *c, uint32_t e, gn_time 
 static void record_unpublished(struct gn_live_faults *c)
 {
 	const int64_t now = elapsed(c);
-	struct gn_event_plan plan;
 
 	for (uint32_t e = 0; e < gn_collector_end_of_events(c->o.collector); e++)
-		if (gn_collector_event(c->o.collector, e, &plan, NULL) && (int64_t)plan.at <= now)
-			record_if_unpublished(c, e, (gn_time)now);
+		record_if_unpublished(c, e, (gn_time)now);
 }
 
 /* Record the packets dropped by partitions and downed links, if the run had such faults. */

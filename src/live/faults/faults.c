@@ -10,9 +10,6 @@
 #include "live/faults/orders.h"
 #include "live/faults/publish.h"
 #include "live/node/triggers.h"
-#include "live/shaper/shaper.h"
-#include "util/alloc.h"
-#include "util/log.h"
 
 /* Processes for scheduled restarts are forked up to PREPARE_AHEAD in advance, in batches of PREPARE_BATCH,
  * and never within PREPARE_MARGIN of the next action. */

@@ -4,12 +4,11 @@
 #ifndef GN_LIVE_FAULTS_FAULTS_H
 #define GN_LIVE_FAULTS_FAULTS_H
 
-#include "live/process/cgroups.h"
-#include "live/process/command_runners.h"
+#include "live/channel/channel_message.h"
 #include "live/collector/collector.h"
 #include "live/fidelity/verdict.h"
+#include "live/process/command_runners.h"
 #include "live/process/processes.h"
-#include "live/channel/channel_message.h"
 #include "store/judgment.h"
 #include "topo/load/load.h"
 #include "util/environment.h"

@@ -4,7 +4,6 @@
 
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
-#include "util/alloc.h"
 #include "util/log.h"
 
 /* These two are in addition to the round trip. The lead exceeds the time for which an agent may be busy with

@@ -3,7 +3,6 @@
 #include "live/faults/injector.h"
 #include "live/fidelity/shaping.h"
 #include "topo/load/warnings.h"
-#include "util/alloc.h"
 #include "util/log.h"
 
 static uint32_t directions(const struct gn_topology *t)

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions on a node: on its processes, limits, connections and power. */
-#include <fcntl.h>
-#include <string.h>
 
 #include "live/disks/disks.h"
 #include "live/faults/files.h"

@@ -5,7 +5,6 @@
 #include "live/distributed/mirror.h"
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
-#include "util/alloc.h"
 
 enum { RESULT_MAX = 2 * sizeof(struct gn_err) }; /* bytes of one result in a message */
 

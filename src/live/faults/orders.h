@@ -14,7 +14,6 @@
 #ifndef GN_LIVE_FAULTS_ORDERS_H
 #define GN_LIVE_FAULTS_ORDERS_H
 
-#include "live/channel/dispatcher.h"
 #include "live/faults/injector.h"
 
 /*

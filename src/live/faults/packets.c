@@ -7,7 +7,6 @@
  */
 #include "live/faults/injector.h"
 #include "topo/published_ports.h"
-#include "util/alloc.h"
 
 /* All cuts share a counter, and so do all links that are down. Queues, paths and rules have their own. */
 enum counter { OF_QUEUES, OF_CUTS, OF_DOWN_LINKS, OF_RULES, COUNTERS = OF_RULES + GN_RULE_COUNTERS };

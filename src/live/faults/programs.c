@@ -10,9 +10,7 @@
 #include "live/faults/files.h"
 #include "live/faults/injector.h"
 #include "live/node/program/process.h"
-#include "util/alloc.h"
 #include "util/proc.h"
-#include "util/text.h"
 
 #define CRASH_TIMEOUT (10 * GN_SEC) /* how long `until: done` waits for an expected crash */
 

@@ -9,7 +9,6 @@
 #include "live/node/enter.h"
 #include "live/node/ipc_socket.h"
 #include "live/node/program/process.h"
-#include "util/alloc.h"
 
 /* The payload of GN_MESSAGE_EVENT, without the unused part of the text. */
 struct event_message {
@@ -74,7 +73,7 @@ static void send_to_origin(struct gn_event_relay *r, uint32_t event, uint32_t ti
 
 /* In the coordinator, have @event of its table published by the gossip process of its origin. An event that
  * has been added since the last call is first sent to the agents. */
-static void event_relay_publish(struct gn_event_relay *r, uint32_t event)
+static void relay_publish(struct gn_event_relay *r, uint32_t event)
 {
 	if (event == r->sent)
 		send_entry(r);
@@ -274,7 +273,7 @@ int gn_publish_manual(const struct gn_nodes *n, const struct gn_network *net, st
 	int r = gn_event_table_add(n->shared.event_table, node, payload, strlen(payload), &event, err);
 
 	if (r == 0 && relay)
-		event_relay_publish(relay, event);
+		relay_publish(relay, event);
 	else if (r == 0)
 		publish_send(t, net, node, event, payload);
 	return r;
@@ -299,7 +298,7 @@ void gn_publish_retry(const struct gn_nodes *n, const struct gn_network *net, st
 		if (!p->pid || p->ending || p->paused)
 			continue;
 		if (relay)
-			event_relay_publish(relay, e);
+			relay_publish(relay, e);
 		else
 			publish_send(t, net, plan.node, e, text);
 		sent++;

@@ -11,7 +11,6 @@
 
 #include "live/channel/dispatcher.h"
 #include "live/collector/collector.h"
-#include "live/net/network.h"
 #include "live/process/processes.h"
 
 struct gn_event_relay;

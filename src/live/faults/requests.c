@@ -9,7 +9,6 @@
 #include "live/faults/programs.h"
 #include "live/node/program/health.h"
 #include "live/node/program/process.h"
-#include "topo/regions.h"
 #include "topo/states.h"
 
 #define STATE_PREFIX "state:"

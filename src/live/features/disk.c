@@ -144,9 +144,7 @@ static void save(struct gn_feature *f)
 		if (!sync_log_of(e, v))
 			continue;
 		store_syncs(e, v, &readers[v]);
-		gn_store_row(e->store, GN_TABLE_NODE_STAT,
-			     GN_ROW(gn_id(v), gn_text("syncs_left_out"),
-				    gn_integer((int64_t)readers[v].syncs_left_out)));
+		gn_store_node_stat(e->store, v, "syncs_left_out", (int64_t)readers[v].syncs_left_out);
 	}
 	if (e->ended && check_health(f, NULL) < 0)
 		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_FAILED_DISK, GN_GAP_UNTIMED, GN_NONE,

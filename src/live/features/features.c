@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/features/features.h"
 
-#include "util/alloc.h"
-
 /* The row X(name) stands for gn_feature_name in the file or directory of that name. Each step visits the
  * features in this order. */
 /* clang-format off */

@@ -4,14 +4,13 @@
  * for the nodes or the disk, so this process has a higher priority than the nodes, and another process writes
  * run.db.
  */
-#include <stdio.h>
 #include <string.h>
 
-#include "live/net/daemons/daemon.h"
-#include "live/phases/emulation.h"
 #include "live/collector/states.h"
+#include "live/net/daemons/daemon.h"
 #include "live/node/enter.h"
 #include "live/node/triggers.h"
+#include "live/phases/emulation.h"
 #include "util/priority.h"
 
 #define WAKE_MARGIN (10 * GN_MSEC)
@@ -366,7 +365,7 @@ int gn_emulation_begin(struct emulation *e, struct gn_err *err)
 	const struct gn_live_commands_options commands = { e->t, e->runners, e->faults, e->store, e->start };
 
 	e->commands = gn_live_commands_new(&commands);
-	e->o->role->serve_faults(e, e->faults);
+	e->o->role->serve_faults(e, true);
 	return 0;
 }
 

@@ -9,14 +9,14 @@
 
 #include "live/distributed/messages.h"
 #include "live/environment/environment.h"
+#include "live/faults/commands.h"
+#include "live/faults/publish.h"
 #include "live/fidelity/losses.h"
 #include "live/fidelity/monitor.h"
 #include "live/net/routes.h"
 #include "live/net/tree_watch.h"
-#include "live/faults/commands.h"
-#include "live/process/dependencies.h"
-#include "live/faults/publish.h"
 #include "live/phases/feature.h"
+#include "live/process/dependencies.h"
 #include "util/log.h"
 #include "util/signals.h"
 
@@ -81,8 +81,8 @@ struct gn_role {
 
 	/* ---- for a role with a collector ---- */
 
-	void (*serve_faults)(struct emulation *e, struct gn_live_faults *faults); /* NULL ends that */
-	bool (*wait_for_store)(void *e); /* the cancel callback of the store */
+	void (*serve_faults)(struct emulation *e, bool serves); /* begin or end that */
+	bool (*wait_for_store)(void *e);			/* the cancel callback of the store */
 
 	/* ---- for a role with nodes ---- */
 

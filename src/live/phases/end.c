@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "live/checks/checks.h"
-#include "live/phases/emulation.h"
+#include "live/collector/states.h"
 #include "live/faults/programs.h"
 #include "live/net/sysctls.h"
 #include "live/node/program/process.h"
 #include "live/node/shm.h"
-#include "live/collector/states.h"
+#include "live/phases/emulation.h"
 #include "store/membership/final_state.h"
 #include "util/printable.h"
 
@@ -254,7 +254,7 @@ void gn_emulation_end_schedule(struct emulation *e, int r)
 
 		gn_record_judgment(e->store, GN_EVENTUALLY_READY, &j);
 	}
-	e->o->role->serve_faults(e, NULL);
+	e->o->role->serve_faults(e, false);
 	gn_dependencies_end(e->dependencies, r == 0 && !e->interrupted);
 	e->ended = GN_MAX(gn_now(), e->start); /* the run may have been interrupted before time zero */
 	gn_emulation_show(e, "stopping", 0, 0);

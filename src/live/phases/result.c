@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "live/phases/emulation.h"
 #include "live/node/mounts.h"
+#include "live/phases/emulation.h"
 #include "store/gaps.h"
 #include "store/membership/final_state.h"
 #include "store/store.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The setup of a live run on this machine: builds the network, and starts the nodes. */
-#include "live/phases/emulation.h"
 #include "live/node/program/process.h"
 #include "live/node/triggers.h"
+#include "live/phases/emulation.h"
 
 enum {
 	READY_TIMEOUT_S = 60,

@@ -4,7 +4,6 @@
  * has the whole plan, and the placement only says which nodes it builds, so addresses, routes, peers and
  * random numbers are those of a local run.
  */
-#include <stdio.h>
 #include <string.h>
 #include <sys/utsname.h>
 
@@ -15,9 +14,9 @@
 #include "live/distributed/remote_shaper.h"
 #include "live/distributed/rows.h"
 #include "live/distributed/taps.h"
-#include "live/phases/emulation.h"
 #include "live/faults/orders.h"
 #include "live/features/features.h"
+#include "live/phases/emulation.h"
 #include "live/roles/start.h"
 #include "live/shaper/tunnel/tunnels.h"
 #include "util/priority.h"
@@ -546,10 +545,10 @@ static bool has_output(void *dispatcher, uint32_t i)
 int gn_live_run_as_agent(const struct gn_agent_options *o, struct gn_err *err)
 {
 	struct agent a = { .pid = getpid(), .coordinator = o->coordinator, .tunnels = o->tunnels };
-	struct gn_emulation_options eo = { &agent_role,
-					   &a,
-					   o->topology,
-					   o->dir,
+	struct gn_emulation_options eo = { .role = &agent_role,
+					   .context = &a,
+					   .topology = o->topology,
+					   .dir = o->dir,
 					   .dispatcher = o->coordinator,
 					   .features = gn_features_new(o->topology) };
 	struct gn_outcome outcome = { .failed_node = GN_NONE };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* The role of the coordinator of a distributed run. agent.c has the same phases and barriers. */
-#include <stdio.h>
 #include <string.h>
 
 #include "live/distributed/mirror.h"

@@ -2,9 +2,9 @@
 /* The role of a run inside a User-Mode Linux guest kernel. gossipnet is the init process of
  * the guest, and executes one run. */
 
-#include "live/features/features.h"
-#include "live/environment/capacity.h"
 #include "live/control/exec_server.h"
+#include "live/environment/capacity.h"
+#include "live/features/features.h"
 #include "live/node/program/process.h"
 #include "live/roles/roles.h"
 #include "live/roles/start.h"
@@ -23,7 +23,7 @@ struct guest {
 	struct gn_guest_job job;
 	struct gn_topology *topology;
 	struct emulation *e;
-	struct gn_live_faults *faults;			/* set while the run is active */
+	bool serves_faults;
 	struct gn_exec_server *exec;			/* set while the network exists */
 	struct gn_descriptor channel_ready, exec_ready; /* watch @channel and @exec */
 	bool host_gone;					/* the host has closed the channel */
@@ -82,11 +82,11 @@ static void stop_serving(struct emulation *e)
 	g->exec = gn_exec_server_free(g->exec);
 }
 
-static void serve_faults(struct emulation *e, struct gn_live_faults *faults)
+static void serve_faults(struct emulation *e, bool serves)
 {
 	struct guest *g = e->o->context;
 
-	g->faults = faults;
+	g->serves_faults = serves;
 }
 
 /* Execute a manual action from a control client on the host. */
@@ -97,7 +97,7 @@ static void handle_act(struct guest *g, const struct gn_channel_message *m)
 	struct gn_acted acted;
 	uint32_t session = gn_unpack_u32(&u);
 	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
-	int r = text && g->faults ? gn_emulation_request(g->e, text, &acted, &err) : -EAGAIN;
+	int r = text && g->serves_faults ? gn_emulation_request(g->e, text, &acted, &err) : -EAGAIN;
 
 	gn_channel_send_acted(g->channel, session, r, &acted, err.text);
 }

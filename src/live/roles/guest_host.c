@@ -3,30 +3,29 @@
  * and relays its messages. */
 #include "live/roles/roles.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "live/environment/capacity.h"
-#include "live/shaper/tap.h"
-#include "live/fidelity/cpu_load.h"
 #include "live/collector/beliefs.h"
+#include "live/environment/capacity.h"
+#include "live/fidelity/cpu_load.h"
 #include "live/node/mounts.h"
 #include "live/node/program/process.h"
+#include "live/shaper/tap.h"
+#include "live/uml/vm.h"
 #include "store/store.h"
+#include "store/tree.h"
 #include "topo/check.h"
 #include "topo/ethernet.h"
 #include "topo/load/load.h"
-#include "util/loop.h"
 #include "util/signals.h"
-#include "store/tree.h"
-#include "live/uml/vm.h"
 
 #define BOOT_TIMEOUT	 (60 * GN_SEC)
 #define SHUTDOWN_TIMEOUT (3 * GN_SEC) /* after Ctrl-C; a shutdown normally takes under a second */
 
 struct guest_run {
 	struct gn_run *run;
+	const char *db; /* the path of run.db */
 	struct gn_vm *vm;
 	struct gn_channel *channel;    /* owned by @vm */
 	struct gn_program_user user;   /* of programs that name none; root gives each node its own user */
@@ -54,21 +53,18 @@ static int send_job(const struct guest_run *g, struct gn_err *err)
 /* Announce run.db, and protect it from host processes, which cannot see the guest's file locks. */
 static void guard_database(struct guest_run *g)
 {
-	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", g->run->dir.path);
 	struct gn_err err;
 
-	if (gn_store_guard(db, &g->guard, &err) < 0)
+	if (gn_store_guard(g->db, &g->guard, &err) < 0)
 		gn_log(GN_LOG_WARNING, "%s; do not open it for writing before the run is over", err.text);
 	gn_run_database(g->run);
 }
 
 static void release_database(struct guest_run *g)
 {
-	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", g->run->dir.path);
-
 	gn_close_p(&g->guard);
 	if (g->run->has_database)
-		gn_store_unprotect(db);
+		gn_store_unprotect(g->db);
 }
 
 static void handle_status(struct guest_run *g, const struct gn_channel_message *m)
@@ -269,14 +265,12 @@ static void end_out_of_memory(void *context)
 	struct guest_run *g = context;
 
 	g->vm = gn_vm_free(g->vm);
-	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", g->run->dir.path);
-
 	restore_owner(g);
 	release_database(g);
 	if (!g->run->has_database)
 		gn_result_dir_keep_logs(&g->run->dir, "out of memory");
 	else if (!g->done)
-		gn_store_record_out_of_memory(db);
+		gn_store_record_out_of_memory(g->db);
 }
 
 static int boot_and_loop(struct guest_run *g, struct gn_err *err)
@@ -322,7 +316,8 @@ static int check_paths(const struct gn_run *run, struct gn_err *err)
 
 int gn_run_in_guest(struct gn_run *run, struct gn_err *err)
 {
-	struct guest_run g = { .run = run, .guard = -1, .signals = GN_SIGNALS_NONE, .end_by = GN_NEVER };
+	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", run->dir.path);
+	struct guest_run g = { run, db, .guard = -1, .signals = GN_SIGNALS_NONE, .end_by = GN_NEVER };
 	int r = check_paths(run, err);
 
 	if (r == 0)

@@ -129,9 +129,9 @@ void gn_host_stop_serving(struct emulation *e)
 	gn_control_set_network(r->control, NULL);
 }
 
-void gn_host_serve_faults(struct emulation *e, struct gn_live_faults *faults)
+void gn_host_serve_faults(struct emulation *e, bool serves)
 {
 	const struct gn_run *r = e->o->context;
 
-	gn_control_set_act(r->control, faults ? gn_emulation_request : NULL, e);
+	gn_control_set_act(r->control, serves ? gn_emulation_request : NULL, e);
 }

@@ -7,8 +7,8 @@
 #include <limits.h>
 
 #include "live/control/control.h"
-#include "live/phases/emulation.h"
 #include "live/control/test_command.h"
+#include "live/phases/emulation.h"
 #include "store/directory.h"
 
 /* ---- host.c ---- */
@@ -52,7 +52,7 @@ void gn_host_show(struct emulation *e);
 bool gn_host_defers_interrupt(struct emulation *e, enum gn_signals_request request);
 void gn_host_serve_nodes(struct emulation *e, void (*count)(void *e, uint32_t first, struct gn_pack *p));
 void gn_host_stop_serving(struct emulation *e);
-void gn_host_serve_faults(struct emulation *e, struct gn_live_faults *faults);
+void gn_host_serve_faults(struct emulation *e, bool serves);
 
 /* ---- conclude.c ---- */
 

@@ -2,21 +2,19 @@
 #include "live/roles/start.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "live/environment/capacity.h"
 #include "live/control/running.h"
+#include "live/environment/capacity.h"
+#include "live/features/features.h"
 #include "live/net/firewall.h"
 #include "live/net/network.h"
 #include "live/net/rstp.h"
-#include "live/features/features.h"
 #include "live/process/cgroups.h"
 #include "live/roles/roles.h"
 #include "report/commands.h"
 #include "store/node_data.h"
 #include "topo/load/load.h"
-#include "topo/regions.h"
 #include "topo/load/warnings.h"
 #include "util/printable.h"
 #include "util/user_namespace.h"

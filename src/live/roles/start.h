@@ -6,8 +6,6 @@
 
 #include "live/environment/trust.h"
 #include "live/phases/emulation.h"
-#include "store/directory.h"
-#include "util/log.h"
 #include "report/grades.h"
 
 struct gn_dispatcher;

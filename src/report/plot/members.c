@@ -101,7 +101,7 @@ static void print_title(const struct figure *g, const struct gn_detection *d)
 {
 	GN_CLEANUP(gn_free_p)
 	char *name =
-		gn_absence_text(gn_outage_name(d->what),
+		gn_absence_text(gn_absence_name(d->what),
 				d->subject == GN_NO_MEMBER ? NULL : g->curves.run.names[d->subject], d->t);
 
 	if (d->dead.all == GN_NEVER)
@@ -231,7 +231,7 @@ static void medians_and_bands(const struct figure *g)
 		}
 		print_line(g, name, 3, color, false);
 		fprintf(g->f, n[kind] > 1 ? " title '%s: median of %d'" : " title '%s: %d'",
-			gn_outage_name((enum gn_member_status)kind), n[kind]);
+			gn_absence_name((enum gn_member_status)kind), n[kind]);
 		comma = ", ";
 	}
 }

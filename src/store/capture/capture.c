@@ -2,13 +2,11 @@
 #include "store/capture/capture.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "store/capture/pcapng.h"
 #include "topo/packet_filter.h"
-#include "util/time.h"
 
 struct gn_capture {
 	struct gn_capture_options o;

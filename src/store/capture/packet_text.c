@@ -2,7 +2,6 @@
 #include "store/capture/packet_text.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "proto/core/format.h"

@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/capture/pcapng.h"
 
-#include <errno.h>
 #include <string.h>
-#include <unistd.h>
-
-#include "util/util.h"
 
 enum block { SECTION = 0x0a0d0d0a, INTERFACE = 1, NAMES = 4, STATISTICS = 5, PACKET = 6 };
 enum option { END, COMMENT, NAME, DESCRIPTION, APPLICATION };

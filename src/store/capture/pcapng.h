@@ -4,10 +4,6 @@
 #ifndef GN_STORE_CAPTURE_PCAPNG_H
 #define GN_STORE_CAPTURE_PCAPNG_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdio.h>
-
 #include "topo/addresses.h"
 
 enum { GN_PCAPNG_BUFFER = 1 << 18 };

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "store/membership/beliefs.h"
-#include "util/util.h"
 
 /* A belief byte holds a state (enum gn_state or UNHEARD) and flags. */
 #define UNHEARD	  4u /* the observer has not heard of the subject */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/service/faults.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* An edge of the graph that a selection searches. The first edge of each vertex has its mark. */

@@ -38,7 +38,7 @@ static int compare_first(const void *a, const void *b)
 
 static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 {
-	const char *outcome = (const char *)sqlite3_column_text(q, 3), *operation = gn_db_string(q, 7);
+	const char *outcome = gn_db_text(q, 3), *operation = gn_db_string(q, 7);
 
 	if (gn_grow(&c->requests, c->n, &c->cap, sizeof(*c->requests)))
 		return -ENOMEM;
@@ -119,13 +119,12 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 
 	if (!ret->n)
 		return r;
+	/* The join supplies the columns that older results lack. */
 	GN_EACH_ROW (
 		q, db,
 		"SELECT client, t_ns, latency_ns, outcome, target, instr(detail, 'the driver '), connect_ns, operation"
 		" FROM request"
-		" NATURAL LEFT JOIN (SELECT NULL AS connect_ns, NULL AS operation)" /* which older results
-										       lack */
-		,
+		" NATURAL LEFT JOIN (SELECT NULL AS connect_ns, NULL AS operation)",
 		GN_NO_ARGS, r, err) {
 		const int64_t id = sqlite3_column_int64(q, 0);
 		struct gn_past_client *c = bsearch(&id, ret->all, ret->n, sizeof(*ret->all), compare_first);
@@ -137,8 +136,8 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 		if (c->n)
 			qsort(c->requests, c->n, sizeof(*c->requests), compare_first);
 		c->needs[GN_READ_ACCESS] |= c->n_reads > c->n / RARE_READS;
-		mark_partial_outages(c,
-				     GN_CAS_ACCESS); /* first, so that a failure of all writes is named so */
+		/* The cas comes first, so that a failure of all writes is named so. */
+		mark_partial_outages(c, GN_CAS_ACCESS);
 		mark_partial_outages(c, GN_READ_ACCESS);
 		mark_partial_outages(c, GN_WRITE_ACCESS);
 	}

@@ -5,7 +5,6 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-#include "util/alloc.h"
 #include "util/log.h"
 
 enum { BATCH = 16 }; /* operations on one socket before the others get their turn */

@@ -14,7 +14,6 @@
 #include "live/features/usage/header_ring.h"
 #include "live/fidelity/threads.h"
 #include "live/netlink/netlink.h"
-#include "live/node/program/process.h"
 #include "live/shaper/frame.h"
 #include "topo/usage.h"
 #include "util/priority.h"

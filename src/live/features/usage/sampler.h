@@ -11,9 +11,9 @@
 
 #include <stdatomic.h>
 
+#include "live/features/usage/tcp_events.h"
 #include "live/net/far_ends.h"
 #include "live/node/shared.h"
-#include "live/features/usage/tcp_events.h"
 
 enum gn_sampler_stage {
 	GN_SAMPLER_READY = 1, /* it sees all packets from now on */

@@ -155,11 +155,6 @@ static void set_start(struct gn_feature *f)
 	call_sampler(u);
 }
 
-static struct gn_value known(bool is_known, uint64_t value)
-{
-	return is_known ? gn_integer((int64_t)value) : GN_NULL;
-}
-
 static void store_row(const struct gn_usage *u, const struct gn_usage_row *row, struct gn_store *store)
 {
 	const struct gn_flow *f = &row->flow;
@@ -168,15 +163,15 @@ static void store_row(const struct gn_usage *u, const struct gn_usage_row *row, 
 	if (!row->interval)
 		gn_store_row(store, GN_TABLE_RESOURCE,
 			     GN_ROW(gn_id(row->resource.node), gn_integer((int64_t)row->t),
-				    known(row->resource.has_process, row->resource.cpu),
-				    known(row->resource.has_process, row->resource.memory),
-				    known(row->resource.has_bytes, row->resource.sent),
-				    known(row->resource.has_bytes, row->resource.received)));
+				    gn_if_known(row->resource.has_process, row->resource.cpu),
+				    gn_if_known(row->resource.has_process, row->resource.memory),
+				    gn_if_known(row->resource.has_bytes, row->resource.sent),
+				    gn_if_known(row->resource.has_bytes, row->resource.received)));
 	else
 		gn_store_row(store, GN_TABLE_TRAFFIC,
 			     GN_ROW(gn_integer((int64_t)row->t), gn_id(f->src), gn_id(f->dst),
 				    gn_text(gn_flow_protocol_name(f->protocol, protocol)),
-				    known(f->port, f->port),
+				    gn_if_known(f->port, f->port),
 				    gn_text(f->port ? gn_port_service(u->t, f->protocol, f->port) : NULL),
 				    gn_integer((int64_t)f->packets), gn_integer((int64_t)f->bytes),
 				    gn_integer((int64_t)row->interval)));

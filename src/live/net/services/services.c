@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/net/services/services.h"
 
-#include "live/net/services/dns_server.h"
 #include "live/net/services/dhcp.h"
+#include "live/net/services/dns_server.h"
 #include "live/net/services/ospf.h"
 #include "store/gaps.h"
 #include "util/spawn.h"
