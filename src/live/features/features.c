@@ -25,7 +25,8 @@ struct gn_feature *gn_features_new(const struct gn_topology *t)
 	static const struct gn_feature_type *const types[] = { FEATURES(ADDRESS) };
 	struct gn_feature *used = gn_alloc(GN_ARRAY_LEN(types) + 1, sizeof(*used));
 
-	for (size_t i = 0, n = 0; i < GN_ARRAY_LEN(types); i++)
+	/* An ideal network has no array of nodes, and the run is going to refuse it. */
+	for (size_t i = 0, n = 0; !t->ideal && i < GN_ARRAY_LEN(types); i++)
 		if (types[i]->is_used(t))
 			used[n++] = (struct gn_feature){ .type = types[i], .t = t };
 	return used;
