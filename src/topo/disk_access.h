@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#define GN_CLOCK_DISK_DIR "/run/gossipnet-faults" /* a mount point in each prepared node */
+#define GN_INTERCEPT_DIR "/run/gossipnet-faults" /* a mount point in each prepared node */
 
 enum gn_disk_access { GN_DISK_READ, GN_DISK_WRITE, GN_DISK_SYNC, GN_DISK_ACCESSES };
 

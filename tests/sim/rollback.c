@@ -378,7 +378,7 @@ static void *program(void *listener)
 
 static bool start_threads(void)
 {
-	static struct gn_clock_disk_settings settings = { .prepared = GN_PREPARED_DISK | GN_PREPARED_POWER };
+	static struct gn_intercept_settings settings = { .prepared = GN_PREPARED_DISK | GN_PREPARED_POWER };
 	pthread_t thread;
 	int listener;
 

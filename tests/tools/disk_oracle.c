@@ -264,8 +264,8 @@ static void *filtered(void *listener)
 /* The threads share the lock of the log, so the periodic write-back must not run. */
 static void start_model(void)
 {
-	static struct gn_clock_disk_settings settings = { .prepared = GN_PREPARED_DISK | GN_PREPARED_POWER,
-							  .next_write_back = GN_NEVER };
+	static struct gn_intercept_settings settings = { .prepared = GN_PREPARED_DISK | GN_PREPARED_POWER,
+							 .next_write_back = GN_NEVER };
 	pthread_t thread;
 	int listener = -1;
 

@@ -16,7 +16,7 @@ struct active {
 };
 
 struct gn_node_clock {
-	struct gn_clock_disk_settings *settings;
+	struct gn_intercept_settings *settings;
 	struct active *faults; /* oldest first */
 	size_t n, cap;
 	gn_time changed; /* time of the last change of the clock */
@@ -100,7 +100,7 @@ static void publish_clocks(const struct gn_node_clock *n, gn_dur shift, int64_t 
 {
 	static const clockid_t walls[] = { CLOCK_REALTIME, CLOCK_TAI };
 	static const clockid_t monotonic[] = { CLOCK_MONOTONIC, CLOCK_MONOTONIC_RAW, CLOCK_BOOTTIME };
-	struct gn_clock_disk_settings *s = n->settings;
+	struct gn_intercept_settings *s = n->settings;
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(walls); i++) {
 		s->clocks[walls[i]].since = read_ns(walls[i]);

@@ -17,7 +17,7 @@ struct active {
 };
 
 struct gn_node_disk {
-	struct gn_clock_disk_settings *settings;
+	struct gn_intercept_settings *settings;
 	struct gn_device_state *device; /* NULL without a real disk */
 	struct active *faults;		/* oldest first */
 	size_t n, cap;
@@ -160,7 +160,7 @@ static void end_faults(struct gn_live_faults *c, uint32_t node, uint32_t number)
 void gn_faults_change_disk(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, int64_t t)
 {
 	struct gn_node_disk *n = disk_of(c, node);
-	struct gn_clock_disk_settings *s = n->settings;
+	struct gn_intercept_settings *s = n->settings;
 	bool has_fault = false;
 
 	if (a->disk && !a->ends)

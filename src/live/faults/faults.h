@@ -20,7 +20,7 @@ struct gn_live_faults;
 
 /* What the features of a run provide for its faults. Each field is NULL without its feature. */
 struct gn_fault_support {
-	struct gn_clock_disk_settings **settings; /* by node; NULL for one that is not prepared */
+	struct gn_intercept_settings **settings; /* by node; NULL for one that is not prepared */
 	struct gn_disks *disks;
 	/* By node: the transfers through published ports that crossed no link. */
 	const _Atomic uint64_t *bypasses;

@@ -158,7 +158,7 @@ static int damage(struct task *k, struct gn_err *err)
 	struct gn_damage d = { .report = send_report,
 			       .context = &k->reports,
 			       .syncs = n->program->disk,
-			       .log = gn_clock_disk_log() };
+			       .log = gn_intercept_undo_log() };
 	struct gn_program_user user = { 0 };
 	GN_CLEANUP(gn_close_p) int shm = dup(gn_shm_top());
 	struct rlimit files;
@@ -183,7 +183,7 @@ static int damage(struct task *k, struct gn_err *err)
 		return gn_corrupt(&d, directories(n->program, d.expendable), k->a->disk,
 				  k->a->what == GN_ACTION_FLIP_BIT, k->when - (gn_now() - k->c->o.began),
 				  err);
-	r = n->program->disk ? 0 : gn_roll_back(&d, gn_clock_disk_log(), k->a->loses, k->when, err);
+	r = n->program->disk ? 0 : gn_roll_back(&d, gn_intercept_undo_log(), k->a->loses, k->when, err);
 	empty_memory(k, shm, n->name, "/dev/shm");
 	empty_memory(k, dir, "run", "/run");
 	return r;
@@ -261,7 +261,7 @@ static void record_gap(struct gn_live_faults *c, uint32_t node, enum gn_gap_kind
 }
 
 /* Return whether the node has synced a file after a failed sync of it, since the last call. */
-static bool take_repeated_sync(struct gn_clock_disk_settings *s)
+static bool take_repeated_sync(struct gn_intercept_settings *s)
 {
 	return s && atomic_exchange(&s->failed_syncs, 0) && atomic_exchange(&s->has_repeated_sync, 0);
 }
@@ -340,7 +340,7 @@ static bool is_recent(const struct gn_unsaved_change *u)
 }
 
 /* Return whether a power loss would keep an unsynced change of data, @or_names, that was not saved. */
-static bool has_unsaved_change(const struct gn_clock_disk_settings *s, bool or_names)
+static bool has_unsaved_change(const struct gn_intercept_settings *s, bool or_names)
 {
 	return s && (is_recent(&s->unsaved_data) || (or_names && is_recent(&s->unsaved_names)));
 }

@@ -101,7 +101,7 @@ static inline int64_t elapsed(const struct gn_live_faults *c)
 	return (int64_t)(gn_now() - c->o.start);
 }
 
-static inline struct gn_clock_disk_settings *settings_of(const struct gn_live_faults *c, uint32_t node)
+static inline struct gn_intercept_settings *settings_of(const struct gn_live_faults *c, uint32_t node)
 {
 	return c->o.support.settings ? c->o.support.settings[node] : NULL;
 }

@@ -33,7 +33,7 @@ static int check_node(const struct gn_node *n, const struct gn_environment *envi
 		return gn_fail(err, -ENOTSUP,
 			       "\"monotonic_offset\" needs a time namespace, which this kernel lacks; use a "
 			       "kernel with CONFIG_TIME_NS, or the action \"clock\"");
-	if (n->program->monotonic_offset && n->prepared && !gn_clock_disk_can_monitor_shifted())
+	if (n->program->monotonic_offset && n->prepared && !gn_intercept_can_monitor_shifted())
 		return gn_fail(err, -ENOTSUP,
 			       "\"monotonic_offset\" together with clock or disk faults needs Linux 6.2 "
 			       "or later; remove one of them");

@@ -19,8 +19,8 @@
 struct files {
 	const struct gn_topology *t;
 	const char *result;
-	int dir;				   /* GN_SETTINGS_IN_RESULT */
-	struct gn_clock_disk_settings *settings[]; /* by node; NULL if the node is not prepared */
+	int dir;				  /* GN_SETTINGS_IN_RESULT */
+	struct gn_intercept_settings *settings[]; /* by node; NULL if the node is not prepared */
 };
 
 static bool has_files(const struct gn_topology *t, uint32_t node)
@@ -47,7 +47,7 @@ static int open_files(const struct files *c, uint32_t node)
 static int create_settings(struct files *c, uint32_t node)
 {
 	const struct gn_node *n = &c->t->nodes[node];
-	const struct gn_clock_disk_settings none = {
+	const struct gn_intercept_settings none = {
 		.prepared = n->prepared | (gn_clock_needs_library(n) ? GN_PREPARED_PRELOAD : 0u),
 		.seed = gn_rand_seed(c->t->seed, GN_RAND_DISK, node)
 	};
@@ -116,7 +116,7 @@ static int check_reports(struct gn_feature *f, gn_time next_fault GN_UNUSED, str
 	struct files *c = f->state;
 
 	for (uint32_t v = 0; v < c->t->n_nodes; v++) {
-		const struct gn_clock_disk_settings *s = c->settings[v];
+		const struct gn_intercept_settings *s = c->settings[v];
 		char text[sizeof(s->failure) + 1] = "";
 
 		if (!s || !s->failed)
@@ -163,7 +163,7 @@ static void destroy(struct gn_feature *f)
 			munmap(c->settings[v], sizeof(*c->settings[v]));
 		gn_empty_directory(c->dir, c->t->nodes[v].name, NULL, NULL);
 		unlinkat(c->dir, c->t->nodes[v].name, AT_REMOVEDIR);
-		remove_dir(c, "nodes/", c->t->nodes[v].name, GN_CLOCK_DISK_DIR); /* the mount point */
+		remove_dir(c, "nodes/", c->t->nodes[v].name, GN_INTERCEPT_DIR); /* the mount point */
 	}
 	gn_close_p(&c->dir);
 	remove_dir(c, GN_SETTINGS_IN_RESULT, "", "");

@@ -208,7 +208,7 @@ bool gn_leads_to_mount(const struct gn_program *program, const char *path)
 		if (gn_is_below(realpath(*writable, real) ?: *writable, path))
 			return true;
 	return gn_is_below(program->directory, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) ||
-	       gn_is_below(GN_CLOCK_DISK_DIR, path) || (program->disk && !strcmp(path, GN_PROGRAM_HOME));
+	       gn_is_below(GN_INTERCEPT_DIR, path) || (program->disk && !strcmp(path, GN_PROGRAM_HOME));
 }
 
 /* If the topology file is directly in a directory like /tmp, commands keep their private /tmp and see the

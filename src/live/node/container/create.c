@@ -71,7 +71,7 @@ static int open_parts(struct gn_stage *s, const struct task *task, struct parts 
 	p->state = gn_sources_open(s, task->result, task->userns, err);
 	const int r = p->state < 0 ? p->state : open_layers(s, p, err);
 
-	return r < 0 ? r : gn_clock_disk_open(&s->t->nodes[s->node], task->result, &p->faults, err);
+	return r < 0 ? r : gn_intercept_open(&s->t->nodes[s->node], task->result, &p->faults, err);
 }
 
 /* ---- as the root user of the container ---- */
@@ -154,7 +154,7 @@ static int prepare_faults(const struct gn_node *n, int settings, struct gn_err *
 			err, -ENOTSUP,
 			"disk faults do not work in a container with only one user ID; get subordinate "
 			"IDs as `gossipnet doctor` describes, or run as root");
-	const int r = gn_clock_disk_mount(n, settings, &(struct gn_program_user){ 0, 0 }, err);
+	const int r = gn_intercept_mount(n, settings, &(struct gn_program_user){ 0, 0 }, err);
 
 	if (r == 0 && n->program->monotonic_offset &&
 	    gn_stage_keep_namespace("time_for_children", "time") < 0)

@@ -144,7 +144,7 @@ static _Noreturn void run(const struct launcher *x)
 		r = enter_root(x, &err);
 	set_environment(x);
 	if (r == 0)
-		r = gn_clock_disk_apply(x->emulator >= 0, &err);
+		r = gn_intercept_apply(x->emulator >= 0, &err);
 	if (r == 0 && userns >= 0 && setns(userns, CLONE_NEWUSER) < 0)
 		r = gn_fail(&err, -errno, "cannot switch to the container's user: %m");
 	if (r == 0)

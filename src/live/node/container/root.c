@@ -218,7 +218,7 @@ static int mount_own_files(const struct gn_stage *s, int root)
 			       GN_CONTAINER_RUN);
 
 	if (r == 0 && s->t->nodes[s->node].prepared)
-		r = gn_root_attach(gn_mount_clone(GN_CLOCK_DISK_DIR), root, GN_CLOCK_DISK_DIR);
+		r = gn_root_attach(gn_mount_clone(GN_INTERCEPT_DIR), root, GN_INTERCEPT_DIR);
 	if (r < 0 || !s->container->has_variables)
 		return r;
 	/* The usual path is a convenience, which must not create a file on the machine. */

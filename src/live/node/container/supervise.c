@@ -126,7 +126,7 @@ int gn_container_enter(const struct gn_topology *t, uint32_t node, const struct 
 	if (r == 0)
 		r = gn_name_files_read(e->hosts, e->node, &own.names, err);
 	if (r == 0)
-		r = gn_clock_disk_open(&t->nodes[node], result, &settings, err);
+		r = gn_intercept_open(&t->nodes[node], result, &settings, err);
 	if (r == 0 && (*ret_dir = gn_mount_clone(dir)) < 0)
 		r = gn_fail(err, *ret_dir, "cannot open the node's directory: %s", strerror(-*ret_dir));
 	if (r == 0)
@@ -192,7 +192,7 @@ pid_t gn_container_spawn(const struct gn_topology *t, uint32_t node, gn_strv wor
 	const bool keeps_input = !words && c->stdin_open && stdio[0] == GN_STDIO_NULL;
 	const struct gn_launch l = {
 		.stage = own.stage,
-		.keep = gn_clock_disk_socket(),
+		.keep = gn_intercept_socket(),
 		.words = words,
 		.stdio = (const int[]){ keeps_input ? endless_input() : stdio[0], stdio[1], stdio[2] },
 		/* The PID namespace of the program is below that of its supervisor, where others cannot join.

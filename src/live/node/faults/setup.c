@@ -24,8 +24,8 @@
 #define TIME_OFFSETS  "/proc/self/timens_offsets"
 
 /* These files exist in a node that has a time namespace or a filter, to tell `gossipnet exec`. */
-#define SHIFTED	 GN_CLOCK_DISK_DIR "/time-namespace"
-#define FILTERED GN_CLOCK_DISK_DIR "/filter"
+#define SHIFTED	 GN_INTERCEPT_DIR "/time-namespace"
+#define FILTERED GN_INTERCEPT_DIR "/filter"
 
 extern const char gn_clock_library[], gn_clock_library_end[], gn_clock_vdso[], gn_clock_vdso_end[];
 
@@ -86,7 +86,7 @@ static bool open_socket(void)
 	return true;
 }
 
-int gn_clock_disk_open(const struct gn_node *n, const char *result, int *ret, struct gn_err *err)
+int gn_intercept_open(const struct gn_node *n, const char *result, int *ret, struct gn_err *err)
 {
 	if (!n->prepared)
 		return 0;
@@ -102,7 +102,7 @@ bool gn_clock_uses_library(void)
 	return sandbox.prepared & GN_PREPARED_PRELOAD;
 }
 
-const struct gn_undo_log *gn_clock_disk_log(void)
+const struct gn_undo_log *gn_intercept_undo_log(void)
 {
 	return &sandbox.log;
 }
@@ -120,9 +120,9 @@ static int mount_files(const struct gn_node *n, int settings, const struct gn_pr
 	int r = 0;
 
 	gn_set_effective_user(u->uid, u->gid);
-	mkdir(GN_CLOCK_DISK_DIR, 0755);
+	mkdir(GN_INTERCEPT_DIR, 0755);
 	gn_restore_root();
-	if (mount("tmpfs", GN_CLOCK_DISK_DIR, "tmpfs", MS_NODEV | MS_NOSUID, "mode=755") < 0)
+	if (mount("tmpfs", GN_INTERCEPT_DIR, "tmpfs", MS_NODEV | MS_NOSUID, "mode=755") < 0)
 		return -errno;
 	if (n->program->monotonic_offset)
 		r = create_file(SHIFTED, "", 0);
@@ -135,9 +135,9 @@ static int mount_files(const struct gn_node *n, int settings, const struct gn_pr
 		r = create_file(GN_CLOCK_LIBRARY, gn_clock_library,
 				(uintptr_t)gn_clock_library_end - (uintptr_t)gn_clock_library);
 	if (r == 0 && n->prepared)
-		r = mkdir(GN_CLOCK_DISK_FILES, 0755) < 0 ? -errno
-							 : gn_mount_attach(settings, GN_CLOCK_DISK_FILES);
-	return r < 0 ? r : gn_mount_read_only(AT_FDCWD, GN_CLOCK_DISK_DIR);
+		r = mkdir(GN_INTERCEPT_FILES, 0755) < 0 ? -errno
+							: gn_mount_attach(settings, GN_INTERCEPT_FILES);
+	return r < 0 ? r : gn_mount_read_only(AT_FDCWD, GN_INTERCEPT_DIR);
 }
 
 /* The caller stays in its namespace, so its timestamps remain true. The new namespace starts with the
@@ -160,14 +160,14 @@ static int shift_clocks(gn_dur offset)
 	return f ? gn_sysctl_write(TIME_OFFSETS, text) : -errno;
 }
 
-int gn_clock_disk_mount(const struct gn_node *n, int settings, const struct gn_program_user *u,
-			struct gn_err *err)
+int gn_intercept_mount(const struct gn_node *n, int settings, const struct gn_program_user *u,
+		       struct gn_err *err)
 {
 	const gn_dur offset = n->program ? n->program->monotonic_offset : 0;
 	int r = offset || n->prepared ? mount_files(n, settings, u) : 0;
 
 	if (r < 0)
-		return gn_fail(err, r, "cannot mount %s in the node: %s", GN_CLOCK_DISK_DIR, strerror(-r));
+		return gn_fail(err, r, "cannot mount %s in the node: %s", GN_INTERCEPT_DIR, strerror(-r));
 	r = offset ? shift_clocks(offset) : 0;
 	return r < 0 ? gn_fail(err, r,
 			       "cannot create a time namespace for \"monotonic_offset\": %s; as root, it needs "
@@ -193,7 +193,7 @@ static void on_scan(struct gn_timer *timer)
 
 	if (sandbox.log.settings->has_clock_fault &&
 	    gn_clock_reaches_processes("/proc", sandbox.is_traced, &why) < 0)
-		gn_clock_disk_report(sandbox.log.settings, &why);
+		gn_intercept_report(sandbox.log.settings, &why);
 	gn_timer_set(&sandbox.loop, timer, gn_now() + SCAN_INTERVAL);
 }
 
@@ -205,7 +205,7 @@ static void *monitor(void *argument GN_UNUSED)
 }
 
 /* A thread of its own keeps the programs' writes from waiting for the supervisor's other work. */
-int gn_clock_disk_start_monitor(void)
+int gn_intercept_start_monitor(void)
 {
 	sigset_t all, before;
 	pthread_t thread;
@@ -246,14 +246,14 @@ static int try_thread(const void *context GN_UNUSED, struct gn_err *err GN_UNUSE
 	return -pthread_create(&thread, NULL, idle, NULL);
 }
 
-bool gn_clock_disk_can_monitor_shifted(void)
+bool gn_intercept_can_monitor_shifted(void)
 {
 	return gn_run_in_child(try_thread, NULL, NULL) != -EINVAL;
 }
 
 /* ---- programs ---- */
 
-int gn_clock_disk_socket(void)
+int gn_intercept_socket(void)
 {
 	return sandbox.socket;
 }
@@ -279,7 +279,7 @@ static int install_filter(struct gn_err *err)
 }
 
 /* The command of `gossipnet exec` has the settings only if it needs a filter. */
-int gn_clock_disk_apply(bool has_other_listener, struct gn_err *err)
+int gn_intercept_apply(bool has_other_listener, struct gn_err *err)
 {
 	const bool is_needed =
 		sandbox.prepared & GN_PREPARED_DISK || (sandbox.is_traced && !has_other_listener);
@@ -323,7 +323,7 @@ int gn_disk_join(struct gn_err *err)
 {
 	if (access(FILTERED, F_OK) < 0)
 		return 0;
-	if (!map_settings(GN_CLOCK_DISK_FILES, false) || !open_socket())
+	if (!map_settings(GN_INTERCEPT_FILES, false) || !open_socket())
 		return gn_fail(err, -errno, "cannot open the settings of the node's clock and disk: %m");
 	gn_disk_exempt_output(); /* the user may have redirected it to a file outside the node */
 	const struct gn_spawn_options o = { .name = "the process for the command's clock and disk faults",

@@ -55,12 +55,12 @@ int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn
 	GN_CLEANUP(gn_close_p) int settings = -1;
 
 	if (r == 0)
-		r = gn_clock_disk_open(&t->nodes[node], result, &settings, err);
+		r = gn_intercept_open(&t->nodes[node], result, &settings, err);
 	if (r == 0)
 		r = gn_node_mounts_setup(t, node, dir, ret_user, e->hosts, ret_dir, err);
 	gn_shm_close();
 	if (r == 0)
-		r = gn_clock_disk_mount(&t->nodes[node], settings, ret_user, err);
+		r = gn_intercept_mount(&t->nodes[node], settings, ret_user, err);
 	if (r < 0)
 		return r;
 	const bool has_one_user = geteuid() != 0;
@@ -136,7 +136,7 @@ static void set_variables(const struct gn_topology *t, uint32_t node, const char
 pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words, const int stdio[3],
 		       const char *event)
 {
-	const int monitor = gn_clock_disk_start_monitor();
+	const int monitor = gn_intercept_start_monitor();
 
 	if (gn_container_of(t, node))
 		return monitor < 0 ? monitor : gn_container_spawn(t, node, words, stdio, event);
@@ -144,7 +144,7 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 					    .new_session = !gn_priority_shares_session(),
 					    .new_group = true,
 					    .stdio = stdio,
-					    .keep = GN_FDS(0, 1, 2, gn_clock_disk_socket()) };
+					    .keep = GN_FDS(0, 1, 2, gn_intercept_socket()) };
 	const char *dir = gn_node_work_dir(t, node);
 	const pid_t pid = monitor < 0 ? monitor : gn_spawn(&o, NULL);
 	struct gn_err err;
@@ -158,7 +158,7 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
 		chmod(GN_PROGRAM_LOCKS, 01777);
 	if (chdir(dir) < 0 && (t->nodes[node].program || chdir(GN_PROGRAM_HOME) < 0))
 		dprintf(STDERR_FILENO, "cannot change to the directory %s: %m\n", dir);
-	const int status = gn_clock_disk_apply(false, &err) < 0
+	const int status = gn_intercept_apply(false, &err) < 0
 				   ? 126
 				   : gn_enter_exec((char *const *)words, gn_clock_execvp, &err);
 
@@ -300,5 +300,5 @@ int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 		r = gn_disk_join(err);
 	if (r == 0 && pids >= 0)
 		r = join_pids(pids, e->node, err);
-	return r < 0 ? r : gn_clock_disk_apply(false, err);
+	return r < 0 ? r : gn_intercept_apply(false, err);
 }

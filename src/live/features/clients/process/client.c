@@ -368,7 +368,8 @@ static int enter(const struct gn_client_process_options *o, int *ret_log, struct
 	if (r == 0)
 		r = gn_program_switch_user(&user, err);
 	gn_close_all_but(GN_FDS(0, 1, 2, o->socket, o->parent, dir, *ret_log, gn_container_fd(),
-				gn_clock_disk_log()->fd, gn_clock_disk_log()->shadows, gn_triggers_fd()));
+				gn_intercept_undo_log()->fd, gn_intercept_undo_log()->shadows,
+				gn_triggers_fd()));
 	return r < 0 ? r : gn_die_with_parent_fd(o->parent, err);
 }
 

@@ -42,13 +42,13 @@ static inline clockid_t gn_clock_base(clockid_t id)
 }
 
 /* Return by how much the clock @base is ahead when its true value is @now. */
-static inline int64_t gn_clock_lead(const struct gn_clock_disk_settings *s, clockid_t base, int64_t now)
+static inline int64_t gn_clock_lead(const struct gn_intercept_settings *s, clockid_t base, int64_t now)
 {
 	return s->clocks[base].offset + gn_clock_gain(now - s->clocks[base].since, s->drift_ppm);
 }
 
 /* Return how long the node's clock takes to advance by @shown, rounded up. */
-static inline int64_t gn_clock_true_length(const struct gn_clock_disk_settings *s, int64_t shown)
+static inline int64_t gn_clock_true_length(const struct gn_intercept_settings *s, int64_t shown)
 {
 	const int64_t sum = MILLION + s->drift_ppm, rate = sum > 0 ? sum : 1;
 

@@ -52,18 +52,18 @@ static void *find_next(const char *name, const char *version)
 		(__typeof__(&name))(void *)next;          \
 	})
 
-static const struct gn_clock_disk_settings *_Atomic mapped;
+static const struct gn_intercept_settings *_Atomic mapped;
 static void *_Atomic own_handle;
 static int (*_Atomic next_clock_gettime)(clockid_t, struct timespec *);
 
 /* A program must not run with the true clock unnoticed, so it ends if the settings are missing. */
-static const struct gn_clock_disk_settings *settings(void)
+static const struct gn_intercept_settings *settings(void)
 {
-	static const char message[] = "gossipnet: cannot map " GN_CLOCK_DISK_SETTINGS "\n";
+	static const char message[] = "gossipnet: cannot map " GN_INTERCEPT_SETTINGS "\n";
 
 	if (mapped)
 		return mapped;
-	const int fd = (int)syscall(SYS_openat, AT_FDCWD, GN_CLOCK_DISK_SETTINGS, O_RDONLY | O_CLOEXEC);
+	const int fd = (int)syscall(SYS_openat, AT_FDCWD, GN_INTERCEPT_SETTINGS, O_RDONLY | O_CLOEXEC);
 	const void *page = mmap(NULL, sizeof(*mapped), PROT_READ, MAP_SHARED, fd, 0);
 
 	if (page == MAP_FAILED) {
@@ -127,7 +127,7 @@ struct reading {
 /* The clock is read under the sequence lock, so that a change of rate never moves it backwards. */
 static struct reading read_clock(clockid_t base)
 {
-	const struct gn_clock_disk_settings *s = settings();
+	const struct gn_intercept_settings *s = settings();
 	struct timespec t = { 0 };
 
 	for (;; sched_yield()) {

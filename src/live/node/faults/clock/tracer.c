@@ -19,7 +19,7 @@
 #include "util/spawn.h"
 
 static struct {
-	struct gn_clock_disk_settings *settings; /* NULL while the tracer is switched off */
+	struct gn_intercept_settings *settings; /* NULL while the tracer is switched off */
 	bool reports;
 	uint64_t clock_offset; /* of clock_gettime() in the kernel's vDSO, or 0 */
 } tracer;
@@ -224,7 +224,7 @@ static const char *replace_vdso(struct trace *t)
 	const int64_t image = map_file(t, GN_CLOCK_VDSO, 0, 2 * GN_VDSO_SIZE, PROT_READ | PROT_EXEC);
 	const uint64_t page = (uint64_t)image + GN_VDSO_SIZE;
 	const bool is_done =
-		image > 0 && map_file(t, GN_CLOCK_DISK_SETTINGS, page, GN_VDSO_SIZE, PROT_READ) > 0 &&
+		image > 0 && map_file(t, GN_INTERCEPT_SETTINGS, page, GN_VDSO_SIZE, PROT_READ) > 0 &&
 		poke(t, page - sizeof(clock), &clock, sizeof(clock)) && poke(t, entry, &image, sizeof(image));
 
 	if (is_done)
@@ -250,7 +250,7 @@ static void report(const struct gn_timed_call *c, const char *reason)
 	gn_proc_read(name, sizeof(name), AT_FDCWD, "/proc/%d/comm", (int)c->thread);
 	gn_fail(&why, 0, "a clock fault cannot reach %.*s: %s", *name ? (int)strcspn(name, "\n") : INT_MAX,
 		*name ? name : "a process", reason);
-	gn_clock_disk_report(tracer.settings, &why);
+	gn_intercept_report(tracer.settings, &why);
 }
 
 /* Let a call continue whose thread cannot be traced. That is no failure if the thread has been killed. */
@@ -412,7 +412,7 @@ bool gn_clock_is_traced(unsigned prepared GN_UNUSED)
 
 /* The vDSO of User-Mode Linux, which lacks clock_getres(), only makes system calls. The filter would stop
  * them, so ours makes its own. */
-void gn_clock_tracer_init(struct gn_clock_disk_settings *settings, bool reports)
+void gn_clock_tracer_init(struct gn_intercept_settings *settings, bool reports)
 {
 	void *vdso = dlopen("linux-vdso.so.1", RTLD_LAZY | RTLD_NOLOAD);
 	const void *clock =

@@ -21,7 +21,7 @@
 bool gn_clock_is_traced(unsigned prepared);
 
 /* Switch the functions below on. With @reports, a process that a fault cannot reach fails the run. */
-void gn_clock_tracer_init(struct gn_clock_disk_settings *settings, bool reports);
+void gn_clock_tracer_init(struct gn_intercept_settings *settings, bool reports);
 
 /* Like gn_timed_calls_filter(), but write nothing unless the tracer is switched on. */
 unsigned short gn_clock_filter(struct sock_filter code[GN_FILTER_EXTENSION_MAX]);

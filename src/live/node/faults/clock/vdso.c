@@ -20,7 +20,7 @@ enum { BIAS = 10 };
 
 /* vdso.lds places these. */
 extern HIDDEN int (*const volatile kernel_clock_gettime)(clockid_t, struct timespec *);
-extern HIDDEN const struct gn_clock_disk_settings settings;
+extern HIDDEN const struct gn_intercept_settings settings;
 
 int __vdso_clock_gettime(clockid_t id, struct timespec *ret);
 int __vdso_gettimeofday(struct timeval *ret, void *zone);

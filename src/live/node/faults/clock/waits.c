@@ -176,13 +176,13 @@ static bool find_clock(const struct gn_timed_call *c, const struct type *t, cloc
 	return t->form == WALL_DEADLINE || argument(c, t->flags) & TIMER_ABSTIME;
 }
 
-static int64_t shown_at_change(const struct gn_clock_disk_settings *s, clockid_t base)
+static int64_t shown_at_change(const struct gn_intercept_settings *s, clockid_t base)
 {
 	return s->clocks[base].since + s->clocks[base].offset;
 }
 
 /* A timer does not reveal its clock, but the two candidates are decades apart. */
-static int64_t true_deadline(const struct gn_clock_disk_settings *s, clockid_t base, int64_t shown)
+static int64_t true_deadline(const struct gn_intercept_settings *s, clockid_t base, int64_t shown)
 {
 	if (base == UNKNOWN_CLOCK)
 		base = shown > shown_at_change(s, CLOCK_MONOTONIC) / 2 +
@@ -217,7 +217,7 @@ static bool is_from_kernel_vdso(const struct gn_timed_call *c)
 
 static int convert(struct gn_timed_call *c, const struct type *t)
 {
-	const struct gn_clock_disk_settings *s = c->settings;
+	const struct gn_intercept_settings *s = c->settings;
 	const int64_t unit = t->form == TIMEVAL || t->form == INTERVAL_TIMER ? 1000 : 1;
 	clockid_t base;
 	const bool is_deadline = find_clock(c, t, &base), is_absolute = is_deadline || t->form == READING;

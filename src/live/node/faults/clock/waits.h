@@ -6,7 +6,7 @@
 #include "live/node/faults/intercept/calls.h"
 
 struct gn_timed_call {
-	struct gn_clock_disk_settings *settings;
+	struct gn_intercept_settings *settings;
 	pid_t thread;
 	struct seccomp_data data;
 	gn_time arrived;

@@ -60,13 +60,13 @@ static void report_process(const struct request *q, int error)
 		: q->call.type ? "its files cannot be inspected, because it is not dumpable or the sysctl "
 				 "kernel.yama.ptrace_scope is above 1"
 			       : "it was built for another architecture");
-	gn_clock_disk_report(q->listener->log.settings, &why);
+	gn_intercept_report(q->listener->log.settings, &why);
 }
 
 /* ---- faults ---- */
 
 /* Queue @bytes behind the node's other writes. Return: the monotonic time at which the bytes are written. */
-static gn_time queue_write(struct gn_clock_disk_settings *s, uint64_t bytes, uint64_t rate_bps)
+static gn_time queue_write(struct gn_intercept_settings *s, uint64_t bytes, uint64_t rate_bps)
 {
 	const gn_time now = gn_wall_now();
 	uint64_t before = s->busy_until, after;
@@ -85,7 +85,7 @@ static bool needs_space(const struct gn_call *c)
 	return gn_call_length(c) || gn_call_awaits_pipe(c);
 }
 
-static bool draws_error(struct gn_clock_disk_settings *s, uint32_t ppm)
+static bool draws_error(struct gn_intercept_settings *s, uint32_t ppm)
 {
 	return ppm && gn_rand_seed(s->seed, GN_RAND_DISK, s->draws++) % 1000000 < ppm;
 }
@@ -94,7 +94,7 @@ static bool draws_error(struct gn_clock_disk_settings *s, uint32_t ppm)
 static void apply_rules(struct request *q, const struct gn_call *c, enum gn_disk_access access,
 			const char *path)
 {
-	struct gn_clock_disk_settings *s = q->listener->log.settings;
+	struct gn_intercept_settings *s = q->listener->log.settings;
 	gn_dur delay = 0;
 
 	for (struct gn_disk_rule *r = s->rules; r < s->rules + GN_DISK_RULES && !q->error; r++) {
@@ -148,7 +148,7 @@ static int apply_faults(struct request *q, const struct gn_call *c)
 /* The operations of a batch are concurrent, so the slowest one determines the delay. */
 static void decide(struct request *q)
 {
-	const struct gn_clock_disk_settings *s = q->listener->log.settings;
+	const struct gn_intercept_settings *s = q->listener->log.settings;
 	gn_time latest = q->arrived;
 	struct gn_call c;
 	int r = 0;
@@ -206,7 +206,7 @@ static void count_for_triggers(const struct request *q, const struct gn_call *c)
 /* Answer a statfs() for a path on a full disk. Return: whether @c was such a call. */
 static bool show_full_disk(const struct listener *l, const struct gn_call *c)
 {
-	struct gn_clock_disk_settings *s = l->log.settings;
+	struct gn_intercept_settings *s = l->log.settings;
 	GN_CLEANUP(gn_call_target_done) struct gn_call_target p = { .fd = -1 };
 	struct gn_disk_rule *r = s->rules;
 	struct statfs fs;
@@ -252,7 +252,7 @@ static void on_write_back(struct gn_timer *timer)
 	if (gn_wall_now() >= l->log.settings->next_write_back) {
 		l->log.settings->next_write_back = gn_wall_now() + GN_WRITE_BACK_INTERVAL;
 		if (gn_record_write_back(&l->log, l->root, false, &why) < 0)
-			gn_clock_disk_report(l->log.settings, &why);
+			gn_intercept_report(l->log.settings, &why);
 	}
 	gn_timer_set(l->loop, timer, gn_now() + GN_SEC);
 }
@@ -317,7 +317,7 @@ static void answer(struct request *q)
 		else if (q->call.type->kind == GN_CALL_SYNC)
 			r = gn_record_failed_sync(log, &c, &why);
 	if (r < 0 && *why.text)
-		gn_clock_disk_report(log->settings, &why);
+		gn_intercept_report(log->settings, &why);
 	else if (r < 0)
 		report_process(q, r);
 	for (uint64_t i = 0; gn_call_next_operation(&q->call, &i, &c);)
@@ -409,7 +409,7 @@ void gn_disk_serve(struct gn_event_loop *loop, int listener, const struct gn_und
 				{ .on_expire = on_write_back, .context = l },	       -1 };
 	if (gn_descriptor_watch(loop, &l->descriptor, EPOLLIN) == 0)
 		return;
-	gn_clock_disk_report(log->settings, &(struct gn_err){ "out of memory for disk faults" });
+	gn_intercept_report(log->settings, &(struct gn_err){ "out of memory for disk faults" });
 	close(listener);
 	free(l);
 }

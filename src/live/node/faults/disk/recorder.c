@@ -125,7 +125,7 @@ static int give_up(const struct recording *g, const struct gn_disk_file *f)
 /* Record a sync of the file or directory @f, which @link opens, or of everything. */
 static int record_sync(const struct recording *g, const struct gn_disk_file *f, const char *link)
 {
-	struct gn_clock_disk_settings *s = g->log->settings;
+	struct gn_intercept_settings *s = g->log->settings;
 	const bool of_names = f && S_ISDIR(f->st.stx_mode);
 	const struct gn_undo_entry e = describe(g, GN_UNDO_SYNC, f);
 	GN_CLEANUP(gn_close_p) int root = f ? -1 : gn_call_root(g->c);
@@ -382,7 +382,7 @@ static int record_open(const struct recording *g)
 static int open_removed(const struct recording *g, const struct gn_call_target *p,
 			const struct gn_shadow *shadow)
 {
-	const struct gn_clock_disk_settings *s = g->log->settings;
+	const struct gn_intercept_settings *s = g->log->settings;
 
 	return shadow && (!shadow->synchronous.end || shadow->synchronous.is_copied) &&
 			       gn_rand_seed(s->seed, GN_RAND_DISK, s->log_end) % 2
@@ -476,7 +476,7 @@ static int record_msync(const struct recording *g, const struct gn_call_target *
 {
 	struct gn_undo_entry e =
 		describe(g, shadow_of(g, &p->file) ? GN_UNDO_SYNC : GN_UNDO_SYNCHRONOUS_WRITE, &p->file);
-	struct gn_clock_disk_settings *s = g->log->settings;
+	struct gn_intercept_settings *s = g->log->settings;
 
 	e.r.offset = offset;
 	e.r.length = length;

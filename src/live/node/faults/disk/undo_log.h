@@ -55,7 +55,7 @@ struct gn_undo_record {
 
 struct gn_undo_log {
 	int fd;
-	struct gn_clock_disk_settings *settings;
+	struct gn_intercept_settings *settings;
 	int shadows; /* the directory GN_SHADOWS_DIR */
 };
 

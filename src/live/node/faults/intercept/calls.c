@@ -208,7 +208,7 @@ bool gn_call_receive(int listener, struct gn_call *ret)
 	return true;
 }
 
-void gn_clock_disk_report(struct gn_clock_disk_settings *settings, const struct gn_err *reason)
+void gn_intercept_report(struct gn_intercept_settings *settings, const struct gn_err *reason)
 {
 	if (atomic_exchange(&settings->failure_claimed, 1))
 		return;

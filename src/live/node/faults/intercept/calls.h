@@ -164,6 +164,6 @@ bool gn_has_attribute(int fd, int wanted);
 bool gn_call_is_synchronous(const struct gn_call *c, struct gn_fd_state file);
 
 /* Tell the main process that a fault has no effect on a process. Only the first @reason is kept. */
-void gn_clock_disk_report(struct gn_clock_disk_settings *settings, const struct gn_err *reason);
+void gn_intercept_report(struct gn_intercept_settings *settings, const struct gn_err *reason);
 
 #endif

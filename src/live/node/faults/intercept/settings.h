@@ -20,10 +20,10 @@
 #define GN_SHADOWS_DIR	      GN_PRIVATE_DIR "/shadows"
 
 /* Read-only paths in a node. */
-#define GN_CLOCK_DISK_FILES    GN_CLOCK_DISK_DIR "/node"
-#define GN_CLOCK_DISK_SETTINGS GN_CLOCK_DISK_FILES "/" GN_SETTINGS_FILE
-#define GN_CLOCK_VDSO	       GN_CLOCK_DISK_DIR "/gossipnet-vdso"
-#define GN_CLOCK_LIBRARY       GN_CLOCK_DISK_DIR "/libgossipnet-clock.so"
+#define GN_INTERCEPT_FILES    GN_INTERCEPT_DIR "/node"
+#define GN_INTERCEPT_SETTINGS GN_INTERCEPT_FILES "/" GN_SETTINGS_FILE
+#define GN_CLOCK_VDSO	      GN_INTERCEPT_DIR "/gossipnet-vdso"
+#define GN_CLOCK_LIBRARY      GN_INTERCEPT_DIR "/libgossipnet-clock.so"
 
 #define GN_WRITE_BACK_TIME     (30 * GN_SEC) /* Linux's default for vm.dirty_expire_centisecs */
 #define GN_WRITE_BACK_INTERVAL (5 * GN_SEC)  /* and for vm.dirty_writeback_centisecs */
@@ -64,7 +64,7 @@ struct gn_shadow {
 	} synchronous;
 };
 
-struct gn_clock_disk_settings {
+struct gn_intercept_settings {
 	/* A sequence lock for the clock settings: odd while the main process changes them. */
 	_Atomic uint32_t sequence;
 	_Atomic uint32_t has_clock_fault;
@@ -105,7 +105,7 @@ static inline uint64_t gn_inode_bit(uint64_t inode)
 }
 
 /* Let all changes of the node's files so far be durable. */
-static inline void gn_undo_log_clear(struct gn_clock_disk_settings *s)
+static inline void gn_undo_log_clear(struct gn_intercept_settings *s)
 {
 	s->unsaved_data.t = s->unsaved_names.t = 0;
 	s->log_end = s->log_compacted = 0;
