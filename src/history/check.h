@@ -2,7 +2,8 @@
 /*
  * Judges the consistency of a history. A property is violated only if the history proves it, and holds only
  * if the history could have shown a violation. gossipnet-consistency(7) defines the properties. The checkers
- * judge operations alone; store/consistency adds what only a run knows.
+ * judge operations alone; store/consistency adds what only a run knows. The budget of a search counts steps
+ * and not time, so that load cannot change a verdict.
  */
 #ifndef GN_HISTORY_CHECK_H
 #define GN_HISTORY_CHECK_H
@@ -37,8 +38,7 @@ struct gn_findings {
 	uint64_t search_steps; /* 0 if no key needed the search */
 };
 
-/* The default for the steps that searches may take, which is about two seconds' work. It counts steps and not
- * time, so that load cannot change a verdict. */
+/* The default for the steps that searches may take, which is about two seconds' work. */
 #define GN_SEARCH_BUDGET UINT64_C(400000000)
 
 /* Judge all properties of the model of @h. The @budget also bounds the searches' memory, to about one byte

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Builds the search space of a hunt from its targets, kinds of fault and times, and tests whether faults
- * lie in it. A kind applies to a target if the planner of the schedule accepts a sample entry, so its
- * rules are not repeated here.
- */
+/* Builds the search space of a hunt from its targets, kinds of fault and times, and tests whether faults lie
+ * in it. */
 #include "hunt/space.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The search space of a hunt: the faults that apply to a topology, as narrowed by its `hunt:` block. */
+/* The search space of a hunt: the faults that apply to a topology, as narrowed by its `hunt:` block. A kind
+ * applies to a target if the planner accepts a sample entry, so its rules are not repeated here. */
 #ifndef GN_HUNT_SPACE_H
 #define GN_HUNT_SPACE_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* pull: in each round, every member asks random peers for the events that it lacks. See exchange.c. */
+/* pull: in each round, every member asks random peers for the events that it lacks. See core/exchange.c. */
 #include "gossipnet/protocol.h"
 
 static const struct gn_exchange machine = { .directions = GN_EXCHANGE_PULL };

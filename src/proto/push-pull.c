@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* push-pull: in each round, every member sends its events to random peers, which reply with the events
- * that the member lacks. See exchange.c. */
+ * that the member lacks. See core/exchange.c. */
 #include "gossipnet/protocol.h"
 
 static const struct gn_exchange machine = { .directions = GN_EXCHANGE_PUSH | GN_EXCHANGE_PULL };

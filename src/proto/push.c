@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* push: in each round, every informed member sends its events to random peers. See exchange.c. */
+/* push: in each round, every informed member sends its events to random peers. See core/exchange.c. */
 #include "gossipnet/protocol.h"
 
 static const struct gn_exchange machine = { .directions = GN_EXCHANGE_PUSH };

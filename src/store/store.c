@@ -7,7 +7,7 @@
  * are in the kernel's page cache, so no fsync is needed.
  *
  * The page cache of a guest kernel dies with it, but hostfs writes through: when write() returns in the
- * guest, the data is on the host (tests/cli/store-kill.sh). Memory mappings are not written through, so the
+ * guest, the data is on the host (tests/net/store-kill.sh). Memory mappings are not written through, so the
  * log's index must not be the shared file that other programs use (see guard.c). The guest cannot see those
  * readers, so the log only grows until the run ends, and the data that they read never moves.
  */

@@ -128,8 +128,8 @@ enum gn_message_type {
 	GN_MESSAGE_COMMAND_REPORT,
 	GN_MESSAGE_RELEASE,
 	GN_MESSAGE_EVENT,
-	GN_MESSAGE_TARGETS, /* live/phases/targets.c */
-	/* live/features/capture and live/checks. */
+	GN_MESSAGE_TARGETS, /* live/features/clients/announcements.c */
+	/* live/distributed/taps.c and live/checks. */
 	GN_MESSAGE_TAP,
 	GN_MESSAGE_TAP_RECORDS,
 	GN_MESSAGE_CHECK,

@@ -14,6 +14,9 @@
  *	6. Apply the sysctls of individual nodes.
  *
  * An agent of a distributed run skips the nodes of other machines, and their ends of the links.
+ *
+ * Each new node would make the kernel walk all bridge ports, namespace IDs, filter blocks and sysctl tables.
+ * bridges.h, build_links.c, live/shaper/hooks.h and live/netlink/namespace.c avoid those searches.
  */
 #include "live/net/builder.h"
 #include "live/net/firewall.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The shared event table: the numbers and payloads of gossip events that are not in the topology file but
- * are added during a run. The table is in memory that the main process shares with the supervisors of user
+ * The shared event table: the numbers and payloads of gossip events that are not in the topology file but are
+ * added during a run. The file's events have fixed numbers, and an added one takes the next free number
+ * before it spreads. The table is in memory that the main process shares with the supervisors of user
  * programs. Gossip processes unmap it, because they may run untrusted protocol code.
  */
 #ifndef GN_LIVE_NODE_EVENT_TABLE_H

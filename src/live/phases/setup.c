@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The setup of a live run on this machine: builds the network, and starts the nodes. */
+/* The setup of a live run on this machine: builds the network, and starts the nodes. A gossip process starts
+ * once its links exist, and the user's programs when the whole network is complete. */
 #include "live/node/program/process.h"
 #include "live/node/triggers.h"
 #include "live/phases/emulation.h"

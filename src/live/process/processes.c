@@ -278,13 +278,6 @@ int gn_nodes_restart(struct gn_nodes *n, uint32_t node, gn_time born, const stru
 
 /* ---- fork servers ---- */
 
-/*
- * Fork servers create the initial node processes, one server per process type, as children of the main
- * process (CLONE_PARENT). The main process holds a file descriptor per node, which each direct child would
- * have to copy and close. A fork server has none of these descriptors, does the common setup of its type
- * only once, and works while the network is being built.
- */
-
 enum { PENDING_MAX = 128 }; /* this many requests or replies fit into the socket buffer */
 
 /* The reply to a fork request. A request consists of a node ID and the node's network namespace. */

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Manages the node processes of a live run from their parent: start, fault injection, reaping and
- * shutdown. The behavior specific to each process type is in live/node/process.h. */
+/*
+ * Manages the node processes of a live run from their parent: start, fault injection, reaping and
+ * shutdown. The behavior specific to each process type is in live/node/process.h.
+ *
+ * Fork servers create the initial node processes, one server per process type, as children of the main
+ * process (CLONE_PARENT). The main process holds a file descriptor per node, which each direct child would
+ * have to copy and close. A fork server has none of these descriptors, does the common setup of its type only
+ * once, and works while the network is being built.
+ */
 #ifndef GN_LIVE_PROCESS_PROCESSES_H
 #define GN_LIVE_PROCESS_PROCESSES_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The host side of `gossipnet run` in a User-Mode Linux guest kernel: boots the guest, sends it the job,
- * and relays its messages. */
+/* The host side of `gossipnet run` in a User-Mode Linux guest kernel: boots the guest, sends it the job, and
+ * relays its messages. The host keeps the control socket, and passes its requests on to the guest. */
 #include "live/roles/roles.h"
 
 #include <string.h>

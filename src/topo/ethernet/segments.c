@@ -2,7 +2,8 @@
 /*
  * Computes the broadcast domains (segments) and decides where STP is needed. A "lane" is one VLAN tag, or the
  * untagged traffic, on one interface. Switches, links and tunnels merge lanes in a union-find structure. A
- * link between two lanes that are already merged closes a loop.
+ * link between two lanes that are already merged closes a loop. Missing addresses and routes are derived from
+ * the segments, which also reveal most configuration errors.
  */
 #include <string.h>
 

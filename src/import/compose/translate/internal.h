@@ -70,7 +70,7 @@ void gn_compose_name_node(struct gn_translation *t, struct gn_compose_service *s
 /* network.c: add the project's networks to @topology. */
 void gn_compose_put_networks(struct gn_translation *t, struct gn_yaml *topology);
 
-/* Each of these adds its keys to s->out. */
+/* program.c, mounts.c and network.c: each adds its keys to s->out. */
 void gn_compose_put_program(struct gn_translation *t, struct gn_compose_service *s);
 void gn_compose_put_mounts(struct gn_translation *t, struct gn_compose_service *s);
 void gn_compose_put_network(struct gn_translation *t, struct gn_compose_service *s);

@@ -2,9 +2,9 @@
 /*
  * Sandboxed system daemons that serve an emulated network: dnsmasq, FRR, Open vSwitch.
  *
- * Each daemon runs in a given network namespace, with a read-only view of the host's files and with tmpfs
- * at /run, /tmp and /var/tmp. Its parent is the init process of a new PID namespace, which dies
- * with the caller. So no process outlives the caller, even if the daemon forks or changes its user.
+ * Each daemon runs without a shell in a given network namespace, with a read-only view of the host's files
+ * and with tmpfs at /run, /tmp and /var/tmp. Its parent is the init process of a new PID namespace, which
+ * dies with the caller. So no process outlives the caller, even if the daemon forks or changes its user.
  */
 #ifndef GN_LIVE_NET_DAEMONS_DAEMON_H
 #define GN_LIVE_NET_DAEMONS_DAEMON_H

@@ -4,8 +4,8 @@
  * containers before it builds the network. The node's supervisors stay outside a container's root and PID
  * namespace, and start processes in it. stage.h describes how they share it.
  *
- * An OCI runtime would be slower, because it would repeat in a further process what the supervisor provides
- * already: namespaces, output, faults and limits.
+ * gossipnet starts containers itself, because an OCI runtime is slower: it would repeat in a further process
+ * what the supervisor provides already: namespaces, output, faults and limits.
  */
 #ifndef GN_LIVE_NODE_CONTAINER_CONTAINER_H
 #define GN_LIVE_NODE_CONTAINER_CONTAINER_H

@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Finds the user and group IDs that a container will use. A user namespace cannot get further IDs later.
- *
- * Only root can create ID-mapped mounts. If a container uses an ordinary user's own ID in a bind mount, the
- * run therefore swaps that ID with the containers' root, and has its own copy of the layers. That is not the
- * default, because the user could not simply remove the files that root creates in a bind mount.
- */
+/* Finds the user and group IDs that a container will use. A user namespace cannot get further IDs later. */
 #include <grp.h>
 #include <linux/magic.h>
 #include <pwd.h>

@@ -5,7 +5,9 @@
  * resets its connections and transmits nothing more.
  *
  * TCP_NOTSENT_LOWAT keeps a message in the process until the earlier bytes have been transmitted, so that the
- * protocol can still cancel it.
+ * protocol can still cancel it. A payload is written from the zero page, and the receiver discards it without
+ * a copy. Sockets are created before privileges are dropped, and reused after a failure, because a machine
+ * may reserve CUBIC for privileged processes.
  */
 #ifndef GN_LIVE_NODE_GOSSIP_STREAMS_H
 #define GN_LIVE_NODE_GOSSIP_STREAMS_H

@@ -36,7 +36,7 @@ struct gn_packet_io {
 	uint32_t n_outgoing, n_packets;
 };
 
-/* Open a socket in the current network namespace. It receives nothing before packet_io_select(). */
+/* Open a socket in the current network namespace. It receives nothing before gn_packet_io_select(). */
 int gn_packet_io_open(struct gn_packet_io *io, const struct gn_topology *t, struct gn_err *err);
 
 /* Make the socket receive the part @k of @n of the link directions that are not bypassed. It may receive

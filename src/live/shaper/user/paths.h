@@ -3,7 +3,8 @@
  * The paths between the hosts of a topology with a hidden switch, inside the userspace shaper.
  *
  * A frame gets the shaping of its path on the link from the switch to the receiving host. The switch has
- * copied a multicast frame by then, so each copy gets the values of its own pair.
+ * copied a multicast frame by then, so each copy gets the values of its own pair. A matrix of delays thus
+ * needs no mesh of links.
  */
 #ifndef GN_LIVE_SHAPER_USER_PATHS_H
 #define GN_LIVE_SHAPER_USER_PATHS_H

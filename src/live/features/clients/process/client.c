@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The main loop of a client. Its requests follow a fixed timetable whatever the replies, and latency counts
- * from the planned time. A client that waited for replies would send almost nothing during an outage, which
- * would then vanish from the percentiles. A late client makes the verdict suspect instead of blaming the
- * service.
- */
+/* The main loop of a client. */
 #include "live/features/clients/process/client.h"
 
 #include <fcntl.h>

@@ -5,6 +5,10 @@
  *
  * It talks to the main process over a SOCK_SEQPACKET socket. It receives single orders, and sends batches of
  * records. It has the privileges of its commands, so the main process validates the records.
+ *
+ * Requests follow a fixed timetable whatever the replies, and latency counts from the planned time. A client
+ * that waited for replies would send almost nothing during an outage, which would then vanish from the
+ * percentiles. A late client makes the verdict suspect instead of blaming the service.
  */
 #ifndef GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H
 #define GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H

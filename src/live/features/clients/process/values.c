@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Makes a client's values, and finds them in replies. A reply in which no value is found is ambiguous: the
- * key may have none, the reply may be an error message, or the pointer or pattern may be wrong. To take it
- * for an empty key would blame the service for a stale read, and to ignore it would hide lost data. So it
- * counts as empty only if it plainly is, or if `expect` vouches for it. Otherwise the reading is doubtful,
- * and no check of the history can pass.
- */
+/* Makes a client's values, and finds them in replies. */
 #include "live/features/clients/process/values.h"
 
 #include <ctype.h>

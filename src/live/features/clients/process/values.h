@@ -1,5 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The values that clients write, and how a workload finds them in the untrusted reply to a read. */
+/*
+ * The values that clients write, and how a workload finds them in the untrusted reply to a read.
+ *
+ * A reply in which no value is found is ambiguous: the key may have none, the reply may be an error message,
+ * or the pointer or pattern may be wrong. To take it for an empty key would blame the service for a stale
+ * read, and to ignore it would hide lost data. So it counts as empty only if it plainly is, or if `expect`
+ * vouches for it. Otherwise the reading is doubtful, and no check of the history can pass.
+ */
 #ifndef GN_LIVE_FEATURES_CLIENTS_PROCESS_VALUES_H
 #define GN_LIVE_FEATURES_CLIENTS_PROCESS_VALUES_H
 

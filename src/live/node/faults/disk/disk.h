@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Disk faults, by seccomp user notification (seccomp_unotify(2)). A filter stops the calls of a program that
- * concern files, and the supervisor lets each call continue, delays it or fails it. This needs no privileges,
- * works for any executable, and leaves the machine's disk alone.
+ * concern files, and the supervisor lets each call continue, delays it or fails it. Unlike cgroup throttling
+ * and loop devices, this needs no privileges. It works for any executable, and leaves the machine's disk
+ * alone. A call that fires a trigger waits before it enters the undo log, so a power loss never takes it for
+ * durable.
  */
 #ifndef GN_LIVE_NODE_FAULTS_DISK_DISK_H
 #define GN_LIVE_NODE_FAULTS_DISK_DISK_H
