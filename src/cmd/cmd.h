@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The command-line interface: the table of subcommands, their options and their help. Each subcommand has
  * one row in GN_COMMANDS and one function. */
-#ifndef GN_CMD_CMD_H
-#define GN_CMD_CMD_H
+#pragma once
 
 #include "import/import.h"
 #include "remote/amqp/broker.h"
@@ -265,5 +264,3 @@ void gn_print_examples(const struct gn_command_row *c);
 
 /* Report @word as an unknown command, and suggest the command that was probably meant. Return: -EINVAL. */
 int gn_fail_unknown_command(const char *word, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses where the runs of a study or a hunt execute, from the options --queue, --machine and --with. */
-#ifndef GN_CMD_EXECUTOR_H
-#define GN_CMD_EXECUTOR_H
+#pragma once
 
 #include "cmd/cmd.h"
 #include "remote/batch/batch.h"
@@ -33,5 +32,3 @@ void gn_executor_finish(struct gn_executor_choice *c, const char *dir);
 
 /* Also remove the remote directory of a hunt that has ended between two batches. */
 void gn_executor_choice_done(struct gn_executor_choice *c);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The schema and the decoded form of an entry of `checks:` in a topology file. A check is an assertion about
  * the network or a service, such as "h1 reaches h2", that is tested at the end of a run. */
-#ifndef GN_CONFIG_CHECK_KEYS_H
-#define GN_CONFIG_CHECK_KEYS_H
+#pragma once
 
 #include "config/consistency.h"
 #include "config/keys.h"
@@ -59,5 +58,3 @@ struct gn_raw_check {
 
 /* The YAML keys that an entry of `checks:` in a topology file accepts. The assertion keys have .check. */
 extern const struct gn_schema gn_check_schema;
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The schemas and decoded forms of an entry of `clients:`. Polled states share the keys of an exchange, which
  * is one request to a service and its reply. */
-#ifndef GN_CONFIG_CLIENT_KEYS_H
-#define GN_CONFIG_CLIENT_KEYS_H
+#pragma once
 
 #include "config/client_kinds.h"
 #include "config/consistency.h"
@@ -74,5 +73,3 @@ extern const struct gn_schema gn_client_schema, gn_bytes_schema, gn_http_schema,
 
 #define GN_DATABASE_SCHEMA(kind, key, help, schema, ...) extern const struct gn_schema schema;
 GN_DATABASES(GN_DATABASE_SCHEMA)
-
-#endif

@@ -6,8 +6,7 @@
  * The code of a kind belongs to higher layers, each of which has a table by kind: topo/programs/exchange.c
  * plans it, and live/node/exchange/exchange.c executes it.
  */
-#ifndef GN_CONFIG_CLIENT_KINDS_H
-#define GN_CONFIG_CLIENT_KINDS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -49,5 +48,3 @@ extern const struct gn_client_kind {
 	bool sends_templates;	 /* ${NAME} would be sent as it is; a shell expands it, and SQL refuses it */
 	bool interprets_replies; /* the transport itself extracts the values and classifies the replies */
 } gn_client_kinds[GN_TRANSPORT_KINDS];
-
-#endif

@@ -5,8 +5,7 @@
  *
  * The code that finds anomalies belongs to a higher layer: history/check.c has a table of checkers by model.
  */
-#ifndef GN_CONFIG_CONSISTENCY_H
-#define GN_CONFIG_CONSISTENCY_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -128,5 +127,3 @@ static inline bool gn_guarantee_applies(enum gn_guarantee p, enum gn_history_mod
 {
 	return gn_guarantees[p].models & 1u << model;
 }
-
-#endif

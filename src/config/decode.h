@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Converts parsed topology keys into typed values: link shaping, delay distribution tables, link profiles
  * and protocol parameters. */
-#ifndef GN_CONFIG_DECODE_H
-#define GN_CONFIG_DECODE_H
+#pragma once
 
 #include "config/keys.h"
 
@@ -75,5 +74,3 @@ struct gn_delay_table {
 	const char *path;
 	struct gn_distribution distribution;
 };
-
-#endif

@@ -3,8 +3,7 @@
  * Collects the errors and warnings for an input file, such as a topology. The errors are formatted in the
  * order of their source locations.
  */
-#ifndef GN_CONFIG_DIAGNOSTICS_H
-#define GN_CONFIG_DIAGNOSTICS_H
+#pragma once
 
 #include "util/arena.h"
 #include "util/err.h"
@@ -116,5 +115,3 @@ int gn_diag_format(struct gn_diagnostics *r, struct gn_diag_lines *ret);
  * is not a file, such as a command. Return: 0 if there are no errors, -EINVAL if there are, or -ENOMEM. */
 int gn_diag_first_error(struct gn_diagnostics *r, struct gn_err *err);
 void gn_diag_done(struct gn_diagnostics *r);
-
-#endif

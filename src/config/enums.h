@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Enumerations for the keyword values of a topology file. Each enum has the same order as its list of
  * keywords in keys.c. */
-#ifndef GN_CONFIG_ENUMS_H
-#define GN_CONFIG_ENUMS_H
+#pragma once
 
 #include "config/node_kind.h"
 #include "config/verbs.h"
@@ -98,5 +97,3 @@ enum gn_interface_type {
 	GN_INTERFACE_BRIDGE,
 	GN_INTERFACE_PORT,
 };
-
-#endif

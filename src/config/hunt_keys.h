@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The keys of the `hunt:` block, which narrows the faults that `gossipnet hunt` draws. */
-#ifndef GN_CONFIG_HUNT_KEYS_H
-#define GN_CONFIG_HUNT_KEYS_H
+#pragma once
 
 #include "config/keys.h"
 
@@ -14,5 +13,3 @@ struct gn_raw_hunt {
 };
 
 extern const struct gn_schema gn_hunt_schema;
-
-#endif

@@ -4,8 +4,7 @@
  * the simulator or a live run ignores or rejects the key; the keys of a nested map share the support of
  * the map's key. The warnings, the errors and the descriptions in the JSON Schema are derived from it.
  */
-#ifndef GN_CONFIG_KEY_SUPPORT_H
-#define GN_CONFIG_KEY_SUPPORT_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -43,5 +42,3 @@ struct gn_key_support {
 	const char *error;
 	const char *exception; /* what these backends accept nevertheless, for the JSON Schema; or NULL */
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The schema of topology files: tables that describe every key, and the structs that the keys are decoded
  * into. Validation, decoding, spelling hints and the JSON Schema are all driven by these tables. */
-#ifndef GN_CONFIG_KEYS_H
-#define GN_CONFIG_KEYS_H
+#pragma once
 
 #include "config/shape.h"
 #include "config/units.h"
@@ -381,5 +380,3 @@ static inline struct gn_location gn_location_of(const struct gn_field *f, const 
 const char *gn_name_error(const char *name);
 /* The same for a GN_TYPE_TITLE. */
 const char *gn_title_error(const char *name);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The identifiers of the metrics, by which checks and anomalies refer to the rows of metrics/metrics.c. */
-#ifndef GN_CONFIG_METRIC_ID_H
-#define GN_CONFIG_METRIC_ID_H
+#pragma once
 
 /* Tables list the metrics in this order, which has no other meaning. */
 enum gn_metric_id {
@@ -64,5 +63,3 @@ enum gn_metric_id {
 	GN_METRIC_PUBLISHED,
 	GN_METRICS
 };
-
-#endif

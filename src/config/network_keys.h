@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The schemas and decoded forms of the topology keys for Ethernet LANs, regions and `networks:`. */
-#ifndef GN_CONFIG_NETWORK_KEYS_H
-#define GN_CONFIG_NETWORK_KEYS_H
+#pragma once
 
 #include "config/keys.h"
 
@@ -68,5 +67,3 @@ struct gn_raw_net_port {
 };
 
 extern const struct gn_schema gn_net_schema, gn_net_port_schema;
-
-#endif

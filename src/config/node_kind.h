@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The kinds of node (host, switch, router, hub) and their properties. To add a kind, add a row to GN_KINDS
  * and implement the behavior that is specific to the kind. */
-#ifndef GN_CONFIG_NODE_KIND_H
-#define GN_CONFIG_NODE_KIND_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -60,5 +59,3 @@ static inline bool gn_is_end_host(enum gn_kind kind)
 {
 	return !gn_bridges(kind) && !gn_forwards(kind);
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The schemas and decoded forms of the maps that configure a node's program: its container, states, group
  * variables, health check and dependencies. */
-#ifndef GN_CONFIG_PROGRAM_KEYS_H
-#define GN_CONFIG_PROGRAM_KEYS_H
+#pragma once
 
 #include "config/client_keys.h"
 
@@ -48,5 +47,3 @@ struct gn_raw_dependency {
 
 extern const struct gn_schema gn_node_state_schema, gn_group_variable_schema, gn_healthcheck_schema,
 	gn_dependency_schema;
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Interprets YAML scalars as booleans and numbers (YAML 1.2, section 10.3.2), or as one line of text. */
-#ifndef GN_CONFIG_SCALAR_H
-#define GN_CONFIG_SCALAR_H
+#pragma once
 
 #include "config/yaml.h"
 
@@ -36,5 +35,3 @@ bool gn_rate_warning(const char *text, struct gn_err *ret);
  * Return: false after reporting an error; true also if @y is not a scalar.
  */
 bool gn_scalar_line(const struct gn_yaml *y, const char *key, struct gn_diagnostics *diag);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The keys of a selector: a map such as {state: leader} that stands for nodes in a schedule entry. Also
  * those of a trigger, which is the value of an entry's key `when`. */
-#ifndef GN_CONFIG_SELECTOR_KEYS_H
-#define GN_CONFIG_SELECTOR_KEYS_H
+#pragma once
 
 #include "config/keys.h"
 
@@ -38,5 +37,3 @@ static inline bool gn_key_names_nodes(const struct gn_key *k)
 	return k->type == GN_TYPE_REFERENCES || k->type == GN_TYPE_PAIR ||
 	       k->type == GN_TYPE_PAIR_OR_NETWORK || k->type == GN_TYPE_NAME_LISTS;
 }
-
-#endif

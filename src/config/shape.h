@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The shaping parameters of one link direction (delay, loss, rate and the other netem settings), their
  * validation, and the values derived from them. */
-#ifndef GN_CONFIG_SHAPE_H
-#define GN_CONFIG_SHAPE_H
+#pragma once
 
 #include "config/trace.h"
 
@@ -201,5 +200,3 @@ bool gn_shape_is_correlated(const struct gn_shape *s);
  * the real rate to about 0.001. Corruption, queue overflow and duplicates are ignored.
  */
 double gn_shape_mean_loss(const struct gn_shape *s);
-
-#endif

@@ -5,8 +5,7 @@
  * trace repeats, shifted by its last time. Opportunities are numbered across all repetitions, starting with
  * 0 for the first line; those of earlier repetitions have negative numbers.
  */
-#ifndef GN_CONFIG_TRACE_H
-#define GN_CONFIG_TRACE_H
+#pragma once
 
 #include "util/err.h"
 #include "util/time.h"
@@ -52,5 +51,3 @@ int64_t gn_trace_find(const struct gn_trace *t, int64_t time);
 
 /* Return the longest time that can pass until @count further opportunities have occurred. */
 gn_dur gn_trace_max_wait(const struct gn_trace *t, uint32_t count);
-
-#endif

@@ -4,8 +4,7 @@
  * arithmetic is exact: no floating point is used, and a value finer than the resolution of its type is
  * rejected instead of rounded.
  */
-#ifndef GN_CONFIG_UNITS_H
-#define GN_CONFIG_UNITS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -59,5 +58,3 @@ const char *gn_unit_format(enum gn_quantity q, uint64_t value, char buf[GN_UNIT_
 /* Parse an unsigned decimal integer up to UINT64_MAX, with no sign or spaces. Return: false if @text is
  * not one. */
 bool gn_parse_u64(const char *text, uint64_t *ret);
-
-#endif

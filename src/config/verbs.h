@@ -8,8 +8,7 @@
  * on nodes without options of its own needs no planner, and one that has no operation in the simulator is
  * recorded there as having no effect.
  */
-#ifndef GN_CONFIG_VERBS_H
-#define GN_CONFIG_VERBS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -360,5 +359,3 @@ static inline bool gn_verb_starts_processes(enum gn_action_what what)
 {
 	return gn_verbs[what].kind == GN_FAULT_STOPPED && gn_verbs[what].clears;
 }
-
-#endif

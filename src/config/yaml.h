@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads YAML files into a tree whose nodes record their source location. Only the subset that topologies
  * need is supported: keys are strings, and only gn_yaml_parse_stream() accepts anchors, aliases and tags. */
-#ifndef GN_CONFIG_YAML_H
-#define GN_CONFIG_YAML_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -172,5 +171,3 @@ bool gn_yaml_is_old_boolean(const char *text);
 
 /* Return true if @y is a YAML null: an unquoted scalar that is empty, "~", "null", "Null" or "NULL". */
 bool gn_yaml_is_null(const struct gn_yaml *y);
-
-#endif

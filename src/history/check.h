@@ -5,8 +5,7 @@
  * judge operations alone; store/consistency adds what only a run knows. The budget of a search counts steps
  * and not time, so that load cannot change a verdict.
  */
-#ifndef GN_HISTORY_CHECK_H
-#define GN_HISTORY_CHECK_H
+#pragma once
 
 #include "history/history.h"
 
@@ -56,5 +55,3 @@ static inline bool gn_is_baseless_cas(const struct gn_history *h, const struct g
 char *gn_anomaly_text(const struct gn_history *h, const struct gn_findings *f, const struct gn_anomaly *a);
 
 void gn_findings_done(struct gn_findings *f);
-
-#endif

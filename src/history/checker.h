@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* What the checkers of all models share. Operations are named by their index in h->ops. */
-#ifndef GN_HISTORY_CHECKER_H
-#define GN_HISTORY_CHECKER_H
+#pragma once
 
 #include "history/check.h"
 
@@ -72,5 +71,3 @@ void gn_check_convergence(struct gn_checker *c, const uint32_t *ops, size_t n, g
 
 void gn_check_registers(struct gn_checker *c);
 void gn_check_set(struct gn_checker *c);
-
-#endif

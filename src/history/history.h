@@ -4,8 +4,7 @@
  * history/check.h judges it. Every text (key, value, name of a session or replica) is stored once, and is
  * represented by its number.
  */
-#ifndef GN_HISTORY_HISTORY_H
-#define GN_HISTORY_HISTORY_H
+#pragma once
 
 #include "config/consistency.h"
 #include "util/util.h"
@@ -91,5 +90,3 @@ int gn_history_add(struct gn_history *h, const struct gn_op *op);
 int gn_history_set_members(struct gn_history *h, struct gn_op *read, struct gn_text_range *ranges, size_t n);
 
 void gn_history_done(struct gn_history *h);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The history of one register, in the form that its checkers work on. */
-#ifndef GN_HISTORY_KEY_H
-#define GN_HISTORY_KEY_H
+#pragma once
 
 #include "history/checker.h"
 
@@ -74,5 +73,3 @@ enum gn_finding_outcome gn_search_order(const struct gn_register *r, const struc
 
 /* Report that @r is not linearizable, with as small a witness as the budget allows. */
 void gn_report_shrunk(const struct gn_register *r);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes a batch of trials with the remote executor of a study, or simulates it on the local cores. */
-#ifndef GN_HUNT_BATCH_H
-#define GN_HUNT_BATCH_H
+#pragma once
 
 #include "hunt/trial.h"
 #include "study/execution/work.h"
@@ -28,5 +27,3 @@ int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err);
 /* For executors: deliver the outcome of trial @i of @w->batch, unless it was delivered already. */
 int gn_trial_batch_add(struct gn_study_work *w, uint32_t i, const struct gn_trial_outcome *o,
 		       struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The lists of faults that a hunt draws and shrinks. */
-#ifndef GN_HUNT_FAULT_H
-#define GN_HUNT_FAULT_H
+#pragma once
 
 #include "config/hunt_keys.h"
 #include "topo/trigger.h"
@@ -54,5 +53,3 @@ void gn_faults_sort(struct gn_faults *f);
 /* Insert @target unless @t has it or is full. */
 void gn_targets_add(struct gn_targets *t, uint32_t target);
 void gn_targets_remove(struct gn_targets *t, uint32_t first, uint32_t n);
-
-#endif

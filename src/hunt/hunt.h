@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A hunt runs a topology with random faults, and shrinks each schedule that breaks a property to a small
  * topology file. See gossipnet-hunt(7). */
-#ifndef GN_HUNT_HUNT_H
-#define GN_HUNT_HUNT_H
+#pragma once
 
 #include "hunt/space.h"
 #include "hunt/trial.h"
@@ -109,5 +108,3 @@ struct gn_hunt_result {
 
 /* Start or resume a hunt and write its files. The caller zeroes @ret. Return: 0 or -Exxx. */
 int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, struct gn_err *err);
-
-#endif

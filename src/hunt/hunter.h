@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The state of a hunt in progress, and the steps that the files of src/hunt share. Each step returns 0,
  * -ECANCELED if the hunt has been interrupted or is out of time, or another -Exxx. */
-#ifndef GN_HUNT_HUNTER_H
-#define GN_HUNT_HUNTER_H
+#pragma once
 
 #include "hunt/live_pool.h"
 
@@ -213,5 +212,3 @@ void gn_hunter_remove_stale_findings(const struct gn_hunter *h);
 
 /* The name of the finding on which a hunt is working. */
 #define GN_UNFINISHED_NAME "unfinished"
-
-#endif

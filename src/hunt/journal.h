@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The database hunt.db, which holds the outcome of every trial. A hunt is a deterministic function of these
  * outcomes, so it resumes by starting again and executing only the trials that the journal lacks. */
-#ifndef GN_HUNT_JOURNAL_H
-#define GN_HUNT_JOURNAL_H
+#pragma once
 
 #include "hunt/hunt.h"
 
@@ -29,5 +28,3 @@ int gn_journal_finish(struct gn_journal *j, const uint64_t used[GN_HUNT_LIMITS],
 
 /* Forget all outcomes. */
 int gn_journal_clear(struct gn_journal *j, struct gn_err *err);
-
-#endif

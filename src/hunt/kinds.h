@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The table of the kinds of fault, with their text in a schedule. */
-#ifndef GN_HUNT_KINDS_H
-#define GN_HUNT_KINDS_H
+#pragma once
 
 #include "hunt/space.h"
 
@@ -92,5 +91,3 @@ void gn_space_list_openings(struct gn_space *s);
 
 /* Return whether a random search finds a fault of @kind within the limits of @s. */
 bool gn_space_can_draw(const struct gn_space *s, enum gn_drawn_kind kind);
-
-#endif

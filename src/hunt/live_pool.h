@@ -4,8 +4,7 @@
  * CPU time, the memory and the disk allow, and fewer after invalid runs. Their outcomes go to the journal.
  * Unlike a batch, the pool keeps the machine busy while the search waits for one slow run.
  */
-#ifndef GN_HUNT_LIVE_POOL_H
-#define GN_HUNT_LIVE_POOL_H
+#pragma once
 
 #include "hunt/journal.h"
 
@@ -39,5 +38,3 @@ void gn_live_pool_clear(struct gn_live_pool *p);
 void gn_live_pool_keep_overdue(struct gn_live_pool *p);
 /* A probe does not count. */
 bool gn_live_pool_is_empty(const struct gn_live_pool *p);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The results of a hunt for people and for CI: the text summary, the findings' files, JUnit and JSON. */
-#ifndef GN_HUNT_OUTPUT_H
-#define GN_HUNT_OUTPUT_H
+#pragma once
 
 #include "hunt/verdict.h"
 
@@ -23,5 +22,3 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 /* Write junit.xml and hunt.json. */
 int gn_hunt_save_summaries(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
 			   struct gn_err *err);
-
-#endif

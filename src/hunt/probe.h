@@ -4,8 +4,7 @@
  * cluster has failed over", so the probe drives a run through its control socket, which also reaches a run
  * in the guest kernel.
  */
-#ifndef GN_HUNT_PROBE_H
-#define GN_HUNT_PROBE_H
+#pragma once
 
 #include "hunt/space.h"
 
@@ -16,5 +15,3 @@ gn_dur gn_probe_duration(const struct gn_space *s, gn_dur limit);
  * -Exxx, in which case @ret has the times that were measured before. */
 int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, struct gn_pace *ret,
 	     struct gn_err *err);
-
-#endif

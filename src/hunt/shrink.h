@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Shrinks a failing schedule by delta debugging (Zeller and Hildebrandt, "Simplifying and isolating
  * failure-inducing input", IEEE TSE 28(2), 2002), with further passes over the remaining faults. */
-#ifndef GN_HUNT_SHRINK_H
-#define GN_HUNT_SHRINK_H
+#pragma once
 
 #include "hunt/hunt.h"
 
@@ -31,5 +30,3 @@ struct gn_shrinker {
 /* Shrink @c, which fails. It still fails afterward, even if the function returns an error of @s->test. */
 int gn_shrink(const struct gn_shrinker *s, enum gn_shrink_stage stage, struct gn_candidate *c,
 	      struct gn_err *err);
-
-#endif

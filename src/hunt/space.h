@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The search space of a hunt: the faults that apply to a topology, as narrowed by its `hunt:` block. A kind
  * applies to a target if the planner accepts a sample entry, so its rules are not repeated here. */
-#ifndef GN_HUNT_SPACE_H
-#define GN_HUNT_SPACE_H
+#pragma once
 
 #include "hunt/fault.h"
 #include "util/rand.h"
@@ -133,5 +132,3 @@ bool gn_fault_simplify(struct gn_drawn_fault *f);
 
 /* Format @f as lines such as "  - {at: 2s, kill: n1, for: 1s}\n". Return: a string that the caller frees. */
 char *gn_space_format(const struct gn_space *s, const struct gn_faults *f);
-
-#endif

@@ -4,8 +4,7 @@
  * ordinary topology: the default properties about recovery are ordinary checks, and each trial loads the
  * text that its finding would contain.
  */
-#ifndef GN_HUNT_SUBJECT_H
-#define GN_HUNT_SUBJECT_H
+#pragma once
 
 #include "metrics/metrics.h"
 #include "topo/check.h"
@@ -98,5 +97,3 @@ int gn_trial_load(const struct gn_subject *s, const struct gn_trial *trial, stru
 
 /* Return the index of the check of @t that demands @what of all clients or states, or GN_NONE. */
 uint32_t gn_find_eventual(const struct gn_topology *t, enum gn_eventual what);
-
-#endif

@@ -5,8 +5,7 @@
  * Each simulation of a plugin has its own process, with limits on CPU time and memory. That costs speed,
  * but a crash becomes a finding, and neither static variables nor corrupted memory reach the next trial.
  */
-#ifndef GN_HUNT_TRIAL_H
-#define GN_HUNT_TRIAL_H
+#pragma once
 
 #include <math.h>
 
@@ -61,5 +60,3 @@ int gn_trial_fail(const struct gn_trial *trial, int code, const char *why, struc
  */
 int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const char *scratch,
 		 struct gn_trial_outcome *ret, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides what a hunt has shown. A hunt without findings passes only if its faults have mattered. */
-#ifndef GN_HUNT_VERDICT_H
-#define GN_HUNT_VERDICT_H
+#pragma once
 
 #include "hunt/hunt.h"
 
@@ -43,5 +42,3 @@ enum gn_hunt_verdict {
 };
 
 enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const struct gn_hunt_result *r);
-
-#endif

@@ -4,8 +4,7 @@
  * which executables it uses. The run itself waits for a late recovery, because a second, longer run could
  * pass by chance, and a rare hang would then look like a slow recovery.
  */
-#ifndef GN_HUNT_WATCH_H
-#define GN_HUNT_WATCH_H
+#pragma once
 
 #include "hunt/probe.h"
 #include "hunt/subject.h"
@@ -40,5 +39,3 @@ int gn_watch_run(struct gn_watch *w, struct gn_err *err);
 int gn_watch_save_digests(struct gn_watch *w, struct gn_err *err);
 
 void gn_watch_done(struct gn_watch *w);
-
-#endif

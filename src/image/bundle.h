@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The files that make up an image: the members of a tar archive, or the files of a directory. */
-#ifndef GN_IMAGE_BUNDLE_H
-#define GN_IMAGE_BUNDLE_H
+#pragma once
 
 #include <jansson.h>
 
@@ -21,5 +20,3 @@ void gn_bundle_done(struct gn_bundle *b);
 int gn_bundle_find(const struct gn_bundle *b, const char *path, struct gn_blob *ret, struct gn_err *err);
 /* The function gn_manifest.read for a struct gn_bundle. */
 int gn_bundle_read(void *bundle, const char *path, char **ret, size_t *ret_n, struct gn_err *err);
-
-#endif

@@ -12,8 +12,7 @@
  * Entries appear and disappear by rename(), so a process can be killed at any time. A process holds a shared
  * flock() on each layer and temporary directory that it uses; removing one takes the exclusive lock.
  */
-#ifndef GN_IMAGE_CACHE_H
-#define GN_IMAGE_CACHE_H
+#pragma once
 
 #include <jansson.h>
 
@@ -77,5 +76,3 @@ struct gn_image_cache_usage {
 int gn_image_cache_list(const struct gn_image_cache *c,
 			void (*visit)(const struct gn_cached_image *image, size_t index),
 			struct gn_image_cache_usage *ret, struct gn_err *err);
-
-#endif

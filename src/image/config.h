@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the defaults of a container from the untrusted configuration of an image. */
-#ifndef GN_IMAGE_CONFIG_H
-#define GN_IMAGE_CONFIG_H
+#pragma once
 
 #include <jansson.h>
 
@@ -27,5 +26,3 @@ struct gn_image_config {
  * @arena. Return: 0 or -EBADMSG. */
 int gn_image_config_parse(json_t *json, struct gn_arena *arena, struct gn_image_config *ret,
 			  struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Images of a local Docker or Podman, through their command-line programs. */
-#ifndef GN_IMAGE_ENGINE_H
-#define GN_IMAGE_ENGINE_H
+#pragma once
 
 #include "topo/container.h"
 #include "util/err.h"
@@ -26,5 +25,3 @@ int gn_engine_build(const struct gn_image_source *source, const char *directory,
 
 /* Hash the names, sizes and times of the files that the build @source can read. */
 void gn_engine_hash_inputs(const struct gn_image_source *source, struct gn_sha256 *ret);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Copies an image from its source into the cache. */
-#ifndef GN_IMAGE_FETCH_H
-#define GN_IMAGE_FETCH_H
+#pragma once
 
 #include <jansson.h>
 
@@ -31,5 +30,3 @@ struct gn_fetch {
 /* Write the record of the image, and its missing layers. This happens in a child process, so that the
  * processes of a run do not inherit libarchive. Return: 0, -ENOTCONN if a build finds no engine, or -Exxx. */
 int gn_fetch(const struct gn_fetch *f, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Container images, unpacked in the user's cache and ready to serve as the lower layers of an overlay. */
-#ifndef GN_IMAGE_IMAGE_H
-#define GN_IMAGE_IMAGE_H
+#pragma once
 
 #include "image/config.h"
 #include "util/container_ids.h"
@@ -60,5 +59,3 @@ struct gn_image_sender {
 /* Like gn_image_get(), but download the layers that the cache lacks from @sender, and verify them. */
 int gn_image_receive(const struct gn_image_sender *sender, const struct gn_container_ids *ids,
 		     struct gn_image **ret, struct gn_err *err);
-
-#endif

@@ -8,8 +8,7 @@
  * entries for its directories or links to a lower file is unpacked according to the layers below it, and its
  * key includes their diff IDs.
  */
-#ifndef GN_IMAGE_LAYERS_H
-#define GN_IMAGE_LAYERS_H
+#pragma once
 
 #include "image/bundle.h"
 #include "image/fetch.h"
@@ -35,5 +34,3 @@ int gn_layers_hold_next(const struct gn_fetch *request, struct gn_layer_keys *ke
 
 /* Return a cache key for @text that also depends on the ID mapping and on the format of the cache. */
 struct gn_sha256 gn_layers_key(const struct gn_container_ids *ids, const char *text);
-
-#endif

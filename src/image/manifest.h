@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Follows the untrusted JSON documents from an image's index to its layers, and verifies their digests. */
-#ifndef GN_IMAGE_MANIFEST_H
-#define GN_IMAGE_MANIFEST_H
+#pragma once
 
 #include <jansson.h>
 
@@ -58,5 +57,3 @@ size_t gn_repository_length(const char *name);
 
 /* Return whether @architecture is the one in @platform, or this machine's if @platform is NULL. */
 bool gn_platform_has_architecture(const char *platform, const char *architecture);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Pulls images from a registry, through skopeo and with the user's credentials. */
-#ifndef GN_IMAGE_REGISTRY_H
-#define GN_IMAGE_REGISTRY_H
+#pragma once
 
 #include "image/manifest.h"
 
@@ -20,5 +19,3 @@ int gn_registry_find(struct gn_registry *g, struct gn_manifest *m, struct gn_err
 int gn_registry_download(struct gn_registry *g, const struct gn_manifest *m, const char *directory,
 			 uint64_t limit, struct gn_err *err);
 void gn_registry_done(struct gn_registry *g);
-
-#endif

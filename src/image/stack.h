@@ -7,8 +7,7 @@
  * Paths are relative to the root and shorter than PATH_MAX; the root itself is "". Functions return 0 or a
  * descriptor, or else -Exxx.
  */
-#ifndef GN_IMAGE_STACK_H
-#define GN_IMAGE_STACK_H
+#pragma once
 
 #include <limits.h>
 #include <sys/stat.h>
@@ -59,5 +58,3 @@ bool gn_stack_is_opaque(int dir);
 
 /* Return whether an image may set the extended attribute @name. */
 bool gn_stack_allows_xattr(const char *name);
-
-#endif

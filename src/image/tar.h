@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads a tar archive, plain or compressed with gzip, zstd, xz or bzip2, through libarchive. */
-#ifndef GN_IMAGE_TAR_H
-#define GN_IMAGE_TAR_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -49,5 +48,3 @@ int gn_tar_extract(struct gn_tar *tar, int fd, struct gn_err *err);
 
 /* Get the next extended attribute of the current entry. Return: false after the last one. */
 bool gn_tar_next_xattr(struct gn_tar *tar, const char **ret_name, const void **ret_value, size_t *ret_size);
-
-#endif

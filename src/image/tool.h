@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs docker, podman or skopeo to completion. */
-#ifndef GN_IMAGE_TOOL_H
-#define GN_IMAGE_TOOL_H
+#pragma once
 
 #include "util/err.h"
 #include "util/time.h"
@@ -19,5 +18,3 @@ struct gn_tool {
 /* Return: 0; -ENOENT if the program is not installed; -ETIMEDOUT; -EIO if it fails, with the last line of its
  * messages in @err; or another -Exxx. */
 int gn_tool_run(struct gn_tool *t, const char *const argv[], struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Converts network descriptions from other tools (graph files, latency tables and Miminet networks) into
  * topology files. */
-#ifndef GN_IMPORT_IMPORT_H
-#define GN_IMPORT_IMPORT_H
+#pragma once
 
 #include "config/diagnostics.h"
 #include "import/map/options.h"
@@ -31,5 +30,3 @@ enum gn_file_kind { GN_FILE_UNKNOWN, GN_FILE_TOPOLOGY, GN_FILE_STUDY, GN_FILE_CO
 /* Detect the type of @file; an unreadable file is GN_FILE_UNKNOWN. *@ret_name receives the name of an
  * importable format, such as "GML", or NULL. */
 enum gn_file_kind gn_import_detect(const char *file, const char **ret_name);
-
-#endif

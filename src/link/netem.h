@@ -23,8 +23,7 @@
  * most one full-size packet during its wait; with a rate at most two, because one is already being
  * transmitted.
  */
-#ifndef GN_LINK_NETEM_H
-#define GN_LINK_NETEM_H
+#pragma once
 
 #include "config/shape.h"
 #include "util/rand.h"
@@ -200,5 +199,3 @@ gn_time gn_link_model_enqueue_train(struct gn_link_model *e, uint32_t count, gn_
 
 /* Draw an uncorrelated, non-negative delay in ns from the link parameters @s. */
 gn_dur gn_link_model_delay(const struct gn_shape *s, struct gn_rand *r);
-
-#endif

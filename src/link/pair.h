@@ -2,8 +2,7 @@
 /* The model of the path between two hosts of a topology without links. Unlike a link, such a path has no
  * state: each packet is lost, duplicated and delayed independently. The simulator and the userspace shaper
  * both use these functions. */
-#ifndef GN_LINK_PAIR_H
-#define GN_LINK_PAIR_H
+#pragma once
 
 #include "link/netem.h"
 
@@ -62,5 +61,3 @@ static inline gn_dur gn_pair_delay(const struct gn_pair_shape *p, struct gn_rand
 
 	return gn_link_model_delay(&s, r);
 }
-
-#endif

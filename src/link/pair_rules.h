@@ -10,8 +10,7 @@
  * A rule with a port replaces nothing. Its delay and loss come on top of everything else, on the last link or
  * on the links that it names. Only the userspace shaper applies such rules.
  */
-#ifndef GN_LINK_PAIR_RULES_H
-#define GN_LINK_PAIR_RULES_H
+#pragma once
 
 #include "link/pair.h"
 
@@ -79,5 +78,3 @@ int gn_pair_enqueue(struct gn_link_model *e, struct gn_rand *r, uint32_t size, g
  * The result is not before @now. */
 gn_time gn_pair_retime(const struct gn_link_model *e, const struct gn_pair_shape *pair, bool is_last,
 		       gn_time t, gn_time now);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The sender's queue of one stream (struct gn_stream_message), for the simulator and the gossip process. */
-#ifndef GN_LINK_STREAM_QUEUE_H
-#define GN_LINK_STREAM_QUEUE_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 #include "util/time.h"
@@ -54,5 +53,3 @@ uint32_t gn_stream_queue_cancel(struct gn_stream_queue *q, uint32_t event, struc
 
 /* Remove all messages. */
 void gn_stream_queue_clear(struct gn_stream_queue *q);
-
-#endif

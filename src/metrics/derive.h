@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The tables of run.db that are computed from its other tables: outage, agreement, anomaly and others.
  * gossipnet-service(7) and gossipnet-consistency(7) define their contents. */
-#ifndef GN_METRICS_DERIVE_H
-#define GN_METRICS_DERIVE_H
+#pragma once
 
 #include "store/reader.h"
 
@@ -22,5 +21,3 @@ int gn_run_derive_missing(sqlite3 *db, struct gn_err *err);
 
 /* Return whether the run has clients or states, and therefore anything to derive. */
 bool gn_run_has_service(sqlite3 *db);
-
-#endif

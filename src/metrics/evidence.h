@@ -4,8 +4,7 @@
  * states agree at the end, and which gaps put that in doubt. gossipnet-service(7) has the definitions. Call
  * gn_run_derive_missing() first.
  */
-#ifndef GN_METRICS_EVIDENCE_H
-#define GN_METRICS_EVIDENCE_H
+#pragma once
 
 #include "metrics/metrics.h"
 #include "store/judgment.h"
@@ -36,5 +35,3 @@ int gn_escalate_idle_faults(sqlite3 *db, struct gn_err *err);
 
 /* Record a gap for each fault that cannot affect any check of @t. */
 int gn_record_unrelated_faults(sqlite3 *db, const struct gn_topology *t, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The value of a metric of a service in one run, with what is known about its accuracy. */
-#ifndef GN_METRICS_MEASUREMENT_H
-#define GN_METRICS_MEASUREMENT_H
+#pragma once
 
 struct gn_measurement {
 	double value;	   /* NAN if the metric does not apply to the run */
@@ -9,5 +8,3 @@ struct gn_measurement {
 	double at_most;	   /* with @unknown: an upper bound, or 0 if there is none */
 	char detail[400];  /* "", the events that @value counts, or a witness */
 };
-
-#endif

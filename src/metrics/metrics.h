@@ -3,8 +3,7 @@
  * The registry of metrics: their names, units and directions, and how each is computed from a result. Checks,
  * summaries, studies, hunts and comparisons all read it.
  */
-#ifndef GN_METRICS_METRICS_H
-#define GN_METRICS_METRICS_H
+#pragma once
 
 #include "config/check_keys.h"
 #include "metrics/measurement.h"
@@ -102,5 +101,3 @@ int gn_metric_measure(sqlite3 *db, enum gn_metric_id id, const char *name, struc
 /* Like gn_metric_measure(), for the percentile of the latency that @ppm gives in millionths. */
 int gn_metric_measure_latency(sqlite3 *db, const char *name, uint64_t ppm, struct gn_measurement *ret,
 			      struct gn_err *err);
-
-#endif

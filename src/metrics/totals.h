@@ -3,8 +3,7 @@
  * Computes the metrics of gossip that have one value per run. A simulation supplies its facts from memory,
  * and a stored result from run.db, so both have the same definitions.
  */
-#ifndef GN_METRICS_TOTALS_H
-#define GN_METRICS_TOTALS_H
+#pragma once
 
 #include "metrics/metrics.h"
 #include "store/membership/beliefs.h"
@@ -43,5 +42,3 @@ void gn_totals_add_messages(struct gn_totals *t, const struct gn_message_totals 
 /* Compute the totals of a stored result, and read its messages into @ret_messages. */
 int gn_totals_read(sqlite3 *db, struct gn_totals *ret, struct gn_message_totals *ret_messages,
 		   struct gn_err *err);
-
-#endif

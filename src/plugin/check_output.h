@@ -8,8 +8,7 @@
  * datagram to itself". The caller adds the protocol, node and time. The checks are inline because the
  * simulator runs them for every datagram.
  */
-#ifndef GN_PLUGIN_CHECK_OUTPUT_H
-#define GN_PLUGIN_CHECK_OUTPUT_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 
@@ -169,5 +168,3 @@ static inline const char *gn_output_check_deadline(const struct gn_input *in, ui
 		return NULL;
 	return "asked for a deadline in the past";
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Moves the rest of a run into a child process, so that a crash or hang in a third-party protocol can be
  * reported. */
-#ifndef GN_PLUGIN_ISOLATE_H
-#define GN_PLUGIN_ISOLATE_H
+#pragma once
 
 #include "util/err.h"
 
@@ -17,5 +16,3 @@
  * Return: 0 in the child. In the parent, 1, or -Exxx (-EPROTO if the child crashed or had to be killed).
  */
 int gn_isolate(const char *what, int *ret_status, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Resolves a protocol name from a topology file to a built-in protocol or to a plugin (a shared object). */
-#ifndef GN_PLUGIN_PLUGIN_H
-#define GN_PLUGIN_PLUGIN_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 #include "util/err.h"
@@ -27,5 +26,3 @@ int gn_plugin_find(const char *name, const struct gn_protocol **ret, struct gn_e
  * parameters, presets or message kinds.
  */
 int gn_plugin_check(const struct gn_protocol *p, const char *where, struct gn_err *err);
-
-#endif

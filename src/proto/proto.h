@@ -4,8 +4,7 @@
  * Protocols perform no I/O, so live runs and the simulator execute the same object code, and comparing their
  * results validates both.
  */
-#ifndef GN_PROTO_PROTO_H
-#define GN_PROTO_PROTO_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 
@@ -41,5 +40,3 @@ bool gn_calls_are_plain(const struct gn_protocol *p, const struct gn_cluster *c,
  */
 bool gn_piggyback(const struct gn_protocol *p, const struct gn_cluster *c, void *head, void *body,
 		  const struct gn_input *in, const struct gn_output *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reporting the outcomes of the shell commands that a run's schedule executed in its nodes. */
-#ifndef GN_REPORT_COMMANDS_H
-#define GN_REPORT_COMMANDS_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -24,5 +23,3 @@ void gn_commands_print(sqlite3 *db, FILE *f);
 int gn_commands_report_failures(const char *directory, const struct gn_topology *t,
 				void (*report)(void *context, const char *text), void *context,
 				struct gn_err *err);
-
-#endif

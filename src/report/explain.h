@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Shows what happened around the witness of a run's failure, as text or as data for the HTML report. */
-#ifndef GN_REPORT_EXPLAIN_H
-#define GN_REPORT_EXPLAIN_H
+#pragma once
 
 #include "report/explain/steps.h"
 #include "report/json.h"
@@ -16,5 +15,3 @@ int gn_explanation_write(sqlite3 *db, const char *directory, struct gn_json *j, 
 /* After gn_explanation_write(), return whether the run has a failure that inaccurate timing cannot explain.
  */
 bool gn_explanation_is_proof(sqlite3 *db);
-
-#endif

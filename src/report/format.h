@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Formats durations, sizes, rates and untrusted text for display. */
-#ifndef GN_REPORT_FORMAT_H
-#define GN_REPORT_FORMAT_H
+#pragma once
 
 #include <sqlite3.h>
 #include <stddef.h>
@@ -58,5 +57,3 @@ static inline const char *gn_plural(uint64_t n)
 {
 	return n == 1 ? "" : "s";
 }
-
-#endif

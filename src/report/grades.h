@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Grading of a network exercise: which of the topology's checks (assertions such as "h1 reaches h2")
  * passed and how many points they earned, printed as a table or written as JSON. */
-#ifndef GN_REPORT_GRADES_H
-#define GN_REPORT_GRADES_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -45,5 +44,3 @@ void gn_grades_write(const struct gn_grades *g, struct gn_json *j);
 
 /* Add a test case for each check to @suite. */
 void gn_grades_add_cases(const struct gn_grades *g, struct gn_junit *suite);
-
-#endif

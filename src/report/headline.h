@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The sentences that open the HTML report and the terminal summary of a run, the worst fact first. */
-#ifndef GN_REPORT_HEADLINE_H
-#define GN_REPORT_HEADLINE_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -18,5 +17,3 @@ int gn_worst_fact_print(sqlite3 *db, FILE *f, struct gn_err *err);
  * that the run is still in progress, and @has_proof that it shows a failure for which timing does not matter.
  */
 int gn_headline_write(sqlite3 *db, bool live, bool has_proof, struct gn_json *j, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes the JSON data of a run for the HTML report. gossipnet-view(7) specifies the format. */
-#ifndef GN_REPORT_HTML_DATA_H
-#define GN_REPORT_HTML_DATA_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -37,5 +36,3 @@ struct gn_html_options {
  * output.
  */
 int gn_html_write_data(sqlite3 *db, const struct gn_html_options *o, FILE *f, struct gn_err *err);
-
-#endif

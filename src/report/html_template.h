@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The web application of src/report/web, which is embedded in the executable and loads nothing from the
  * Internet. In report.html its data is inline; under `gossipnet view` it polls the server for new rows. */
-#ifndef GN_REPORT_HTML_TEMPLATE_H
-#define GN_REPORT_HTML_TEMPLATE_H
+#pragma once
 
 #include "util/err.h"
 
@@ -20,5 +19,3 @@ void gn_html_end(FILE *f);
 
 /* Write the HTML report of the run in @directory to the file @out; "-" means standard output. */
 int gn_html_report_save(const char *directory, const char *out, struct gn_err *err);
-
-#endif

@@ -3,8 +3,7 @@
  * The data behind the timeline, the requests, the fault table and the traffic matrix of the HTML report. Each
  * table has a bounded size; gossipnet-view(7) specifies them.
  */
-#ifndef GN_REPORT_HTML_TIMELINE_H
-#define GN_REPORT_HTML_TIMELINE_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -46,5 +45,3 @@ void gn_html_write_link_history(struct gn_past *h, struct gn_json *j);
  * Requires gn_html_timeline_prepare(). Return: 0 or -Exxx.
  */
 int gn_html_write_requests(const struct gn_html_rows *rows, struct gn_json *j, struct gn_err *err);
-
-#endif

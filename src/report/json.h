@@ -3,8 +3,7 @@
  * A streaming JSON writer, which can also write the results of SQLite queries. Strings are escaped so that
  * untrusted text is safe even inside an HTML <script> element, and invalid UTF-8 is replaced.
  */
-#ifndef GN_REPORT_JSON_H
-#define GN_REPORT_JSON_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -49,5 +48,3 @@ int gn_json_query(struct gn_json *j, const char *key, sqlite3 *db, const char *q
 
 /* Write the current row of @q as an object with a member for each column. */
 void gn_json_row_object(struct gn_json *j, sqlite3_stmt *q);
-
-#endif

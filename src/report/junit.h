@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes one test suite as JUnit XML, which CI systems display. */
-#ifndef GN_REPORT_JUNIT_H
-#define GN_REPORT_JUNIT_H
+#pragma once
 
 #include "util/time.h"
 #include "util/util.h"
@@ -25,5 +24,3 @@ void gn_junit_skip(struct gn_junit *j, const char *name, const char *why);
 
 /* Write the suite @name with its @output to @out, and release @j. */
 void gn_junit_finish(struct gn_junit *j, const char *name, gn_dur spent, const char *output, FILE *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The machines and tunnels of a distributed run, for the summary and the HTML report. */
-#ifndef GN_REPORT_MACHINES_H
-#define GN_REPORT_MACHINES_H
+#pragma once
 
 #include <sqlite3.h>
 #include <stdio.h>
@@ -16,5 +15,3 @@
 
 /* Print a table of the machines and a line on the tunnels, or nothing if the run was not distributed. */
 void gn_machines_print(sqlite3 *db, FILE *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The medians that summaries show. */
-#ifndef GN_REPORT_MEDIAN_H
-#define GN_REPORT_MEDIAN_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -12,5 +11,3 @@ double gn_median(int64_t *values, size_t n);
 /* Sort the @n > 0 time @values, in which INT64_MAX stands for "never", and return their median. The result
  * is INT64_MAX if either of the middle values is INT64_MAX. */
 int64_t gn_median_time(int64_t *values, size_t n);
-
-#endif

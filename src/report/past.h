@@ -5,8 +5,7 @@
  * whom, but not the delays and faults on the path. The replay also works for results of earlier versions,
  * and loads no plugin.
  */
-#ifndef GN_REPORT_PAST_H
-#define GN_REPORT_PAST_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -78,5 +77,3 @@ const struct gn_past_fault *gn_past_longest_fault(const struct gn_past *h, uint3
 /* Load the topology of the finished run stored in @directory, without its gossip protocol settings. For
  * @live, see struct gn_load_options. Free *@ret with gn_topology_free(). Return: 0 or -Exxx. */
 int gn_past_topology(const char *directory, bool live, struct gn_topology **ret, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Latency breakdown for the HTML report: the chain of nodes that relayed a gossip event to the last node
  * to receive it, and to the node with the median latency. See PATHS in gossipnet-view(7). */
-#ifndef GN_REPORT_PATHS_H
-#define GN_REPORT_PATHS_H
+#pragma once
 
 #include "report/json.h"
 #include "report/past.h"
@@ -13,5 +12,3 @@
  * temp.page_event. The nodes on the paths are added to temp.page_node, so that the report includes them.
  */
 int gn_paths_write(sqlite3 *db, struct gn_past *h, int events, struct gn_json *j, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Text that appears both in a run's terminal summary and in the headline of its HTML report. */
-#ifndef GN_REPORT_REMARKS_H
-#define GN_REPORT_REMARKS_H
+#pragma once
 
 #include <sqlite3.h>
 #include <stdint.h>
@@ -36,5 +35,3 @@ void gn_gaps_print(sqlite3 *db, FILE *f);
  * NULL if there are no such nodes.
  */
 char *gn_uninformed_nodes(sqlite3 *db, int64_t events);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The user-facing output of a run: the progress line, the final summary, and the tables on failure
  * detection and on the accuracy of the emulation. */
-#ifndef GN_REPORT_REPORT_H
-#define GN_REPORT_REPORT_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -92,5 +91,3 @@ int gn_members_print(const char *db, const struct gn_members_options *wanted, FI
  * @ret_verdict receives "valid", "suspect", "invalid", or "" if the run has no verdict.
  */
 int gn_fidelity_print(const char *db, FILE *f, char ret_verdict[16], struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The part of a run's summary that describes its clients and the states of its nodes. */
-#ifndef GN_REPORT_SERVICE_H
-#define GN_REPORT_SERVICE_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -19,5 +18,3 @@ int gn_consistency_print(sqlite3 *db, FILE *f, struct gn_err *err);
 /* Check a history that belongs to no run, and print the same lines for it, with its @name unless that is
  * NULL. Return: the worst outcome of its properties. */
 enum gn_finding_outcome gn_consistency_judge(const struct gn_history *h, const char *name, FILE *f);
-
-#endif

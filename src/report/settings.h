@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Collecting the settings of runs (protocol, period, number of nodes, ...) and finding those that differ
  * between two sets of runs. */
-#ifndef GN_REPORT_SETTINGS_H
-#define GN_REPORT_SETTINGS_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -55,5 +54,3 @@ void gn_settings_compare(const struct gn_settings *a, const struct gn_settings *
  * period 1 s in A, 200 ms in B". Return: a possibly empty string that the caller frees.
  */
 char *gn_settings_differences(const struct gn_settings *a, const struct gn_settings *b);
-
-#endif

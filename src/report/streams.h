@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* What the summary and the HTML report add for a run whose members communicated over streams. */
-#ifndef GN_REPORT_STREAMS_H
-#define GN_REPORT_STREAMS_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -13,5 +12,3 @@ int gn_streams_print(sqlite3 *db, FILE *f, struct gn_err *err);
 
 /* Write the fields `cdf`, `message_kind` and `message_node` of gossipnet-view(7). */
 int gn_streams_write(sqlite3 *db, struct gn_json *j, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Tracks, in a simulation of a membership protocol, what each member believes about the others (alive,
  * suspected, dead) and their true state. Internal to src/sim. */
-#ifndef GN_SIM_BELIEFS_H
-#define GN_SIM_BELIEFS_H
+#pragma once
 
 #include "sim/faults.h"
 #include "topo/schedule/active_faults.h"
@@ -29,5 +28,3 @@ void gn_sim_beliefs_settle(struct gn_simulation *s, const struct gn_active_fault
 /* At the end of the run, write the failure detection tables to run.db and hand the belief tracker over to
  * s->result. */
 void gn_sim_beliefs_end(struct gn_simulation *s);
-
-#endif

@@ -4,8 +4,7 @@
  * the same addresses. Frames are buffered until the run ends, because the simulator computes a packet's
  * path ahead of time.
  */
-#ifndef GN_SIM_CAPTURE_H
-#define GN_SIM_CAPTURE_H
+#pragma once
 
 #include "sim/network.h"
 #include "store/capture/capture.h"
@@ -35,5 +34,3 @@ void gn_sim_capture_arrives(struct gn_sim_capture *c, uint32_t number, gn_time w
 /* Write the capture file and, if @store is not NULL, the packet table. @now: the end of the run. Return: 0
  * or -Exxx. */
 int gn_sim_capture_end(struct gn_sim_capture *c, gn_time now, struct gn_store *store, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The operations that the discrete-event engine (event_engine.c) offers to fault injection (faults.c) and
  * to streams (streams.c). Internal to src/sim. */
-#ifndef GN_SIM_EVENT_ENGINE_H
-#define GN_SIM_EVENT_ENGINE_H
+#pragma once
 
 #include "sim/network.h"
 #include "sim/simulation.h"
@@ -40,5 +39,3 @@ void gn_sim_events_stop(struct gn_simulation *s, uint32_t member);
 
 /* Move the packets whose departure gn_sim_network_shape() has changed. */
 void gn_sim_events_retime(struct gn_simulation *s);
-
-#endif

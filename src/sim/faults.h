@@ -6,8 +6,7 @@
  *
  * With `clock: rounds`, an entry takes effect at the start of the first round at or after its time.
  */
-#ifndef GN_SIM_FAULTS_H
-#define GN_SIM_FAULTS_H
+#pragma once
 
 #include "sim/event_engine.h"
 
@@ -61,5 +60,3 @@ bool gn_sim_faults_learn(struct gn_simulation *s, uint32_t event);
 /* Return how many living members know @event. @ret_living receives the total number of living members.
  * Both numbers cover only the members that are included in the statistics. */
 uint32_t gn_sim_faults_informed(const struct gn_simulation *s, uint32_t event, uint32_t *ret_living);
-
-#endif

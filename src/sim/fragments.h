@@ -4,8 +4,7 @@
  * sender has learned for each destination (RFC 1191), and the receiver's reassembly queues (RFC 791).
  * network.c splits and drops the packets.
  */
-#ifndef GN_SIM_FRAGMENTS_H
-#define GN_SIM_FRAGMENTS_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -37,5 +36,3 @@ void gn_sim_fragments_send(struct gn_sim_fragments *f, struct gn_sim_ip *ip, gn_
  * datagram is now complete. */
 bool gn_sim_fragments_receive(struct gn_sim_fragments *f, const struct gn_sim_ip *ip, uint32_t size,
 			      gn_time now);
-
-#endif

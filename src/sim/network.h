@@ -25,8 +25,7 @@
  * A packet advances from one queue to the next in a single step, because links that only delay, lose and
  * duplicate are stateless. In a topology that injects faults, it advances one link at a time.
  */
-#ifndef GN_SIM_NETWORK_H
-#define GN_SIM_NETWORK_H
+#pragma once
 
 #include "link/pair_rules.h"
 #include "sim/fragments.h"
@@ -233,5 +232,3 @@ void gn_sim_network_down(struct gn_sim_network *n, uint32_t link, bool down);
 
 /* Return the packet counters of the run so far. The network owns them. */
 const struct gn_sim_network_counts *gn_sim_network_counts(const struct gn_sim_network *n);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Pool allocator for many short-lived objects of a few sizes, with one free list per size. */
-#ifndef GN_SIM_POOL_H
-#define GN_SIM_POOL_H
+#pragma once
 
 #include "util/arena.h"
 
@@ -35,5 +34,3 @@ static inline void gn_pool_release(struct gn_pool *p, void *object, size_t size)
 	piece->next = *free_list;
 	*free_list = piece;
 }
-
-#endif

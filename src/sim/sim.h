@@ -6,8 +6,7 @@
  * they were scheduled. The same topology and seed give identical results on any machine and with any
  * compiler, because no decision depends on floating point.
  */
-#ifndef GN_SIM_SIM_H
-#define GN_SIM_SIM_H
+#pragma once
 
 #include "store/judgment.h"
 #include "store/membership/beliefs.h"
@@ -114,5 +113,3 @@ enum gn_check_outcome gn_sim_grade(const struct gn_topology *t, const struct gn_
  * between the points of the curve. With `clock: rounds`, the interpolation spans at most one round.
  */
 double gn_sim_crossing(const struct gn_sim_curve *c, double informed);
-
-#endif

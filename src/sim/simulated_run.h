@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs a simulation and writes a result directory, as a live run does; can also take the result from the
  * cache. */
-#ifndef GN_SIM_SIMULATED_RUN_H
-#define GN_SIM_SIMULATED_RUN_H
+#pragma once
 
 #include "topo/topology.h"
 #include "report/report.h"
@@ -23,5 +22,3 @@ struct gn_simulated_options {
 /* Simulate and write the result directory. SIGINT and SIGTERM stop the run early and keep the partial
  * result. Return: the exit status, or -Exxx (-EINVAL if the protocol rejects the configuration). */
 int gn_simulated_run(const struct gn_simulated_options *o, struct gn_err *err);
-
-#endif

@@ -9,8 +9,7 @@
  * large.
  * - event_engine.c is a discrete-event engine for all other runs, including all runs with fault injection.
  */
-#ifndef GN_SIM_SIMULATION_H
-#define GN_SIM_SIMULATION_H
+#pragma once
 
 #include "plugin/check_output.h"
 #include "sim/sim.h"
@@ -327,5 +326,3 @@ static inline bool gn_sim_is_informed(const struct gn_simulation *s)
 /* Report progress and commit the database if enough wall-clock time has passed. Return: nonzero if the run
  * must stop. */
 int gn_sim_tick(struct gn_simulation *s);
-
-#endif

@@ -7,8 +7,7 @@
  * Segments pass through the same queues and faults as datagrams. Consecutive segments travel as one train,
  * because an event per packet would be too slow for the gigabytes of traffic that one large message causes.
  */
-#ifndef GN_SIM_STREAMS_H
-#define GN_SIM_STREAMS_H
+#pragma once
 
 #include "sim/event_engine.h"
 
@@ -40,5 +39,3 @@ void gn_sim_streams_reset(struct gn_simulation *s, uint32_t member, const struct
 
 /* Like gn_sim_network_retime(), for the packet or train @p that is queued for the time @t. */
 gn_time gn_sim_streams_retime(struct gn_simulation *s, struct gn_tcp_packet *p, gn_time t);
-
-#endif

@@ -9,8 +9,7 @@
  * - tcp_sender.c and tcp_receiver.c are the two ends.
  * - tcp_wire.c moves their packets through the network.
  */
-#ifndef GN_SIM_TCP_H
-#define GN_SIM_TCP_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -265,5 +264,3 @@ static inline struct gn_tcp_packet gn_tcp_control(struct gn_connection *c, int t
 				       .stamp = stamp,
 				       .train = { .count = 1, .size = size, .last_size = size } };
 }
-
-#endif

@@ -10,8 +10,7 @@
  * entries their last moves. The sorted list also tells the caller which entries come next, so that it can
  * prefetch their data.
  */
-#ifndef GN_SIM_WHEEL_H
-#define GN_SIM_WHEEL_H
+#pragma once
 
 #include "util/arena.h"
 #include "util/time.h"
@@ -58,5 +57,3 @@ void gn_wheel_put(struct gn_wheel *w, gn_time t, uint64_t what);
 
 /* Move the earliest entry to @ret. Return: false if the wheel is empty. */
 bool gn_wheel_take(struct gn_wheel *w, struct gn_wheel_entry *ret);
-
-#endif

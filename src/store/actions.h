@@ -3,8 +3,7 @@
  * Reads the actions of a run as data. Results of versions up to 0.13 have neither the table `action_outcome`
  * nor `manual_entry`, and only this module interprets the wording of their details instead.
  */
-#ifndef GN_STORE_ACTIONS_H
-#define GN_STORE_ACTIONS_H
+#pragma once
 
 #include "store/reader.h"
 
@@ -24,5 +23,3 @@ struct gn_manual_entry {
 /* Call @take for each manual entry, in the order of time. The entry is borrowed for the call. */
 int gn_run_manual_entries(sqlite3 *db, void (*take)(void *context, const struct gn_manual_entry *entry),
 			  void *context, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * gn_topology_digest(). The least recently used entries are evicted first. A cache failure never fails a
  * run.
  */
-#ifndef GN_STORE_CACHE_H
-#define GN_STORE_CACHE_H
+#pragma once
 
 #include "util/err.h"
 #include "util/sha256.h"
@@ -55,5 +54,3 @@ char *gn_cache_find(const struct gn_sha256 *digest);
  */
 bool gn_cache_restore(const struct gn_sha256 *digest, const char *dir, bool with_report);
 void gn_cache_store(const struct gn_sha256 *digest, const char *dir);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Coverage curves read from run.db: the number of nodes informed of each event, as a function of time. */
-#ifndef GN_STORE_CURVES_H
-#define GN_STORE_CURVES_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -85,5 +84,3 @@ int64_t gn_curve_complete(const struct gn_curves *all, const struct gn_curve *c)
  * INT64_MAX if the run ended too early to determine that median.
  */
 int64_t gn_curves_median_complete(const struct gn_curves *c);
-
-#endif

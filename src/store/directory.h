@@ -4,8 +4,7 @@
  * The default is results/<name>/<UTC time>-<seed>/, with the symbolic link results/<name>/latest; see
  * gossipnet-results(5).
  */
-#ifndef GN_STORE_DIRECTORY_H
-#define GN_STORE_DIRECTORY_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/cleaner.h"
@@ -108,5 +107,3 @@ int gn_result_dir_find(const char *run, char **ret, struct gn_err *err);
  * @ret_study: set to true for a study. If @result matches both, the run wins.
  */
 int gn_result_dir_find_any(const char *result, char **ret, bool *ret_study, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The kinds of row in the table `disk_damage`; see gossipnet-results(5). */
-#ifndef GN_STORE_DISK_DAMAGE_H
-#define GN_STORE_DISK_DAMAGE_H
+#pragma once
 
 #include "store/store.h"
 
@@ -32,5 +31,3 @@ enum gn_damage_kind {
 /* @path may be empty. */
 void gn_store_damage(struct gn_store *s, int64_t t, uint32_t node, enum gn_damage_kind what, const char *path,
 		     uint64_t amount);
-
-#endif

@@ -7,8 +7,7 @@
  * opens a row, and the row ends when that fault is no longer in effect at any of its targets. An action
  * without a kind of fault is an instantaneous fault.
  */
-#ifndef GN_STORE_FAULT_LOG_H
-#define GN_STORE_FAULT_LOG_H
+#pragma once
 
 #include "store/store.h"
 #include "topo/schedule/active_faults.h"
@@ -39,5 +38,3 @@ uint32_t gn_fault_log_row(const struct gn_fault_log *log, const struct gn_action
  * one. Either @choice or @failure is NULL. */
 void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,
 		     const struct gn_choice *choice, const char *failure);
-
-#endif

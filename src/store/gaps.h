@@ -4,8 +4,7 @@
  * The warnings and the checks read the same rows, so a known limit cannot stand beside a pass that it
  * undermines. To add a kind of gap, add a row to `kinds` in gaps.c, and list it in gossipnet-checks(5).
  */
-#ifndef GN_STORE_GAPS_H
-#define GN_STORE_GAPS_H
+#pragma once
 
 #include "store/reader.h"
 #include "store/store.h"
@@ -72,5 +71,3 @@ int gn_db_add_gap(sqlite3 *db, struct gn_gap gap, struct gn_err *err);
 #define GN_GAP_TEXT_SQL                                                                                \
 	"substr(subject, 1, 200) || iif(t_ns IS NULL, ' ', printf(' at %g s ', round(t_ns / 1e9, 2)))" \
 	" || problem || ifnull('; ' || remedy, '')"
-
-#endif

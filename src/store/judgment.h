@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The outcome of a check with its reason, and its row in the table `grade`. */
-#ifndef GN_STORE_JUDGMENT_H
-#define GN_STORE_JUDGMENT_H
+#pragma once
 
 #include "store/reader.h"
 #include "store/store.h"
@@ -49,5 +48,3 @@ enum { GN_CHECK_COLUMNS = 8 };
 /* Build in @values the row of the table `grade` for a check. @why is the reason of its judgment. */
 struct gn_row gn_check_row(const struct gn_topology *t, uint32_t check, const char *why,
 			   struct gn_value values[GN_CHECK_COLUMNS]);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The cumulative distribution (CDF) of the time from the publication of an event to its first arrival at a
  * node, pooled over all events of a run. */
-#ifndef GN_STORE_LATENCY_H
-#define GN_STORE_LATENCY_H
+#pragma once
 
 #include "store/curves.h"
 #include "store/reader.h"
@@ -30,5 +29,3 @@ struct gn_latency {
 /* The caller zeroes @ret and releases it with gn_latency_done(), even after a failure. */
 int gn_latency_load(sqlite3 *db, struct gn_latency *ret, struct gn_err *err);
 void gn_latency_done(struct gn_latency *l);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The totals of the stream messages of a run. */
-#ifndef GN_STORE_MESSAGES_H
-#define GN_STORE_MESSAGES_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -46,5 +45,3 @@ uint64_t gn_messages_unreceived(const struct gn_message_totals *t);
 
 /* Return @n per member and event, or NAN if no event was published. */
 double gn_messages_per_delivery(const struct gn_message_totals *t, uint64_t n);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Records the actions of a live run or a simulation that did nothing, in the tables `no_effect` and `gap`. */
-#ifndef GN_STORE_NO_EFFECT_H
-#define GN_STORE_NO_EFFECT_H
+#pragma once
 
 #include "link/pair_rules.h"
 #include "store/gaps.h"
@@ -83,5 +82,3 @@ void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_
  */
 void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
 			      uint64_t drops, const uint64_t *rule_hits);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The node data of a result: the nodes' private directories and containers, and the volumes. The output of
  * programs and drivers is no part of it. */
-#ifndef GN_STORE_NODE_DATA_H
-#define GN_STORE_NODE_DATA_H
+#pragma once
 
 #include <stdint.h>
 
@@ -11,5 +10,3 @@ uint64_t gn_node_data_size(const char *dir);
 
 /* Delete that data. The run must have ended. */
 void gn_node_data_remove(const char *dir);
-
-#endif

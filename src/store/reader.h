@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Access to gossipnet's SQLite databases: opening them, executing statements, and the common queries of a
  * run's run.db. */
-#ifndef GN_STORE_READER_H
-#define GN_STORE_READER_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -170,5 +169,3 @@ static inline void gn_query_done_p(sqlite3_stmt **q)
 {
 	sqlite3_finalize(*q);
 }
-
-#endif

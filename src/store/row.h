@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Typed SQL values and rows of them, for inserting into a table or binding to the parameters of a query. */
-#ifndef GN_STORE_ROW_H
-#define GN_STORE_ROW_H
+#pragma once
 
 #include <math.h>
 
@@ -60,5 +59,3 @@ static inline struct gn_value gn_if_known(bool is_known, uint64_t value)
 {
 	return is_known ? gn_integer((int64_t)value) : GN_NULL;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Creates the tables, views and indexes of run.db. The tables themselves are defined in tables.h. */
-#ifndef GN_STORE_SCHEMA_H
-#define GN_STORE_SCHEMA_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -38,5 +37,3 @@ int gn_schema_add_missing(sqlite3 *db);
  * Return: 0, or -ENOTSUP with an error message that names the required version.
  */
 int gn_schema_check_sqlite(int number, struct gn_err *err);
-
-#endif

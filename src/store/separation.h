@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Fills the table `separation` with the changes of the reach between the nodes that a run observes. The reach
  * follows from the plan's routes, so no analysis depends on the verb that separated two nodes. */
-#ifndef GN_STORE_SEPARATION_H
-#define GN_STORE_SEPARATION_H
+#pragma once
 
 #include "store/store.h"
 #include "topo/schedule/active_faults.h"
@@ -20,5 +19,3 @@ struct gn_separation_log *gn_separation_log_free(struct gn_separation_log *log);
  * start of the run, and @fault is the index of a row of the table `fault`, or GN_NONE. */
 void gn_separation_log_update(struct gn_separation_log *log, const struct gn_active_faults *active, int64_t t,
 			      uint32_t fault);
-
-#endif

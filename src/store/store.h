@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes the results of a run to run.db, an SQLite database with a single writer. The schema is documented
  * in gossipnet-results(5). */
-#ifndef GN_STORE_STORE_H
-#define GN_STORE_STORE_H
+#pragma once
 
 #include "link/stream_queue.h"
 #include "store/row.h"
@@ -153,5 +152,3 @@ void gn_store_unprotect(const char *path);
 /* After gn_store_unprotect(), record in the run.db at the absolute @path that the run has failed because the
  * host ran out of memory. */
 void gn_store_record_out_of_memory(const char *path);
-
-#endif

@@ -6,8 +6,7 @@
  * that creates and fills the file, and that converts the times of other machines, follows from the
  * declaration, and tests/cli/results-man.sh checks it against the manual.
  */
-#ifndef GN_STORE_TABLES_H
-#define GN_STORE_TABLES_H
+#pragma once
 
 /*
  * Each entry is TABLE(constant, name, SQLite's resolution of duplicate keys, primary key, columns...). A
@@ -181,5 +180,3 @@ struct gn_column {
 	enum gn_column_kind kind;
 	const char *constraint;
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Searches, removes and changes the owner of the directory trees in which nodes have written. Symbolic links
  * are never followed, because users' programs may still be modifying the trees. */
-#ifndef GN_STORE_TREE_H
-#define GN_STORE_TREE_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -25,5 +24,3 @@ void gn_tree_chown(const char *path, uid_t from, uid_t uid, gid_t gid);
  * capabilities. Return: 0, or -Exxx after changing as many files as possible.
  */
 int gn_tree_reclaim(const char *path, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes run.db in a separate process, so that time-critical code can queue rows without waiting for a
  * database lock, a slow disk or SQLite itself. Internal to src/store. */
-#ifndef GN_STORE_WRITER_PROCESS_H
-#define GN_STORE_WRITER_PROCESS_H
+#pragma once
 
 #include "store/store.h"
 
@@ -26,5 +25,3 @@ void gn_writer_process_hurry(struct gn_writer_process *a);
 
 /* Wait until the writer has written all rows, closed the file and exited, then free @a. */
 int gn_writer_process_close(struct gn_writer_process *a, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Creates or resumes a study's database, study.db, and adds runs to it. There is only one writer. */
-#ifndef GN_STUDY_DATABASE_H
-#define GN_STUDY_DATABASE_H
+#pragma once
 
 #include "study/outcome.h"
 
@@ -41,5 +40,3 @@ int gn_study_database_complete(struct gn_study_database *d, struct gn_err *err);
 
 /* Merge the write-ahead log into study.db and close the database. @d may be NULL. */
 int gn_study_database_close(struct gn_study_database *d, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * They are nominally 95 % intervals; with only five runs, they still contain the true value at least 90 %
  * of the time.
  */
-#ifndef GN_STUDY_INTERVAL_H
-#define GN_STUDY_INTERVAL_H
+#pragma once
 
 #include "study/statistics.h"
 
@@ -48,5 +47,3 @@ struct gn_interval gn_ratio_interval(const double *a, size_t n_a, const double *
  * so that a threshold of 0.05 limits the family-wise error rate to 5 %. NAN entries are ignored.
  */
 void gn_holm(double *p, size_t n);
-
-#endif

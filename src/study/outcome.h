@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The outcome of one simulated or live run of a study: the measurements that study.db keeps of it. */
-#ifndef GN_STUDY_OUTCOME_H
-#define GN_STUDY_OUTCOME_H
+#pragma once
 
 #include "metrics/totals.h"
 #include "sim/sim.h"
@@ -84,5 +83,3 @@ static inline void gn_study_add_metric(struct gn_study_outcome *o, const char *k
 	snprintf(o->metrics[o->n_metrics].key, sizeof(o->metrics[0].key), "%s", key);
 	o->metrics[o->n_metrics++].value = value;
 }
-
-#endif

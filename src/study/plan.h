@@ -3,8 +3,7 @@
  * The plan of a study (a parameter sweep): its points, which are the parameter combinations, and the runs
  * of each point. The plan is constant once the study runs. Indexes start at 0 here and at 1 in study.db.
  */
-#ifndef GN_STUDY_PLAN_H
-#define GN_STUDY_PLAN_H
+#pragma once
 
 #include "topo/load/load.h"
 
@@ -124,5 +123,3 @@ const char *gn_study_point_text(const struct gn_study_plan *p, uint32_t point, c
  * Return: @code. */
 int gn_study_fail_run(const struct gn_study_plan *p, uint32_t run, int code, const char *why,
 		      struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The state of a study while it is planned: study_file.c fills it from the file, and plan.c expands it. */
-#ifndef GN_STUDY_PLANNING_H
-#define GN_STUDY_PLANNING_H
+#pragma once
 
 #include "config/keys.h"
 #include "study/plan.h"
@@ -72,5 +71,3 @@ struct gn_study_planning {
 
 /* Parse the study @file into @p->entries, one per item of its `series:` list. Diagnostics go to @p->diag. */
 void gn_study_file_read(struct gn_study_planning *p, const char *file);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Basic statistics for studies: means, weighted linear regression, the chi-squared distribution and the
  * Kolmogorov-Smirnov test. Confidence intervals are in interval.h. */
-#ifndef GN_STUDY_STATISTICS_H
-#define GN_STUDY_STATISTICS_H
+#pragma once
 
 #include <stddef.h>
 
@@ -64,5 +63,3 @@ double gn_ks_min_p(size_t n, size_t m);
 /* Translate a Kolmogorov-Smirnov p-value into a verdict: "agree", "differ", or "too few to tell" if
  * samples of these sizes can never reach significance. */
 const char *gn_ks_verdict(double p, size_t n_a, size_t n_b);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The SQL schema of the tables in study.db that hold a study's plan and runs. See gossipnet-study(5). */
-#ifndef GN_STUDY_TABLES_H
-#define GN_STUDY_TABLES_H
+#pragma once
 
 #define GN_STUDY_SCHEMA_VERSION 2
 
@@ -27,5 +26,3 @@ extern const int gn_study_quantiles[GN_STUDY_N_QUANTILES]; /* the quantiles in p
 /* Remove the YAML quotes from @value, a value in the table `setting`, in place. Line breaks stay escaped,
  * except that the final ones are removed. Return: @value, which may be NULL. */
 char *gn_study_unquote(char *value);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Lookups in a planned topology: the node that has an IP address, and the layer 2 network of an interface. */
-#ifndef GN_TOPO_ADDRESSES_H
-#define GN_TOPO_ADDRESSES_H
+#pragma once
 
 #include "topo/ethernet.h"
 
@@ -28,5 +27,3 @@ struct gn_attachment {
 /* Store in @ret the broadcast domain, LAN and VLAN that the @k-th interface of @node is connected to.
  * The ends of its links come first. Return false if the node has no such interface. */
 bool gn_attachment_of(const struct gn_topology *t, uint32_t node, uint32_t k, struct gn_attachment *ret);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* One validated entry of `checks:` in a topology file: an assertion about the network or a service, such as
  * "h1 reaches h2", that is tested at the end of a run. The topology owns this data. */
-#ifndef GN_TOPO_CHECK_H
-#define GN_TOPO_CHECK_H
+#pragma once
 
 #include "config/check_keys.h"
 #include "topo/topology.h"
@@ -67,5 +66,3 @@ bool gn_checks_eventually(const struct gn_topology *t, enum gn_eventual e);
 
 /* Return whether the topology has @what. A client or state must be called @name, unless that is NULL. */
 bool gn_topology_has(const struct gn_topology *t, enum gn_prerequisite what, const char *name);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The built-in list of cities, and the model that estimates delays from distances. */
-#ifndef GN_TOPO_CITIES_H
-#define GN_TOPO_CITIES_H
+#pragma once
 
 #include "config/diagnostics.h"
 #include "util/time.h"
@@ -33,5 +32,3 @@ struct gn_city gn_city_of_position(const char *name, struct gn_position position
 double gn_distance_km(struct gn_position a, struct gn_position b);
 /* Estimate the one-way delay between data centers in two cities, rounded to 0.1 ms. */
 gn_dur gn_estimate_delay(const struct gn_city *a, const struct gn_city *b);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The plan of `clients:`. An entry runs as one instance in each of its nodes. The instances are numbered from
  * 0 in the order of the file, and are the rows of the table `client`. */
-#ifndef GN_TOPO_CLIENT_H
-#define GN_TOPO_CLIENT_H
+#pragma once
 
 #include "config/consistency.h"
 #include "topo/exchange.h"
@@ -119,5 +118,3 @@ static inline bool gn_clients_use(const struct gn_topology *t, enum gn_transport
 			return true;
 	return false;
 }
-
-#endif

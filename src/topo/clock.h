@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A planned fault of a program's clock. */
-#ifndef GN_TOPO_CLOCK_H
-#define GN_TOPO_CLOCK_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -10,5 +9,3 @@ struct gn_clock_fault {
 	int64_t drift_ppm; /* how much faster the clocks run; valid with @sets_drift */
 	bool sets_drift;
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A command that runs in nodes at a scheduled time (a `run:` entry of `schedule:` in a topology file). The
  * topology owns this data. */
-#ifndef GN_TOPO_COMMAND_H
-#define GN_TOPO_COMMAND_H
+#pragma once
 
 #include "topo/program.h"
 
@@ -39,5 +38,3 @@ struct gn_command_plan {
 		gn_dur timeout;
 	} ready;
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The settings of a node that runs a container image. Planning never looks at the image itself, so a NULL or
  * zero value here means that the image decides. */
-#ifndef GN_TOPO_CONTAINER_H
-#define GN_TOPO_CONTAINER_H
+#pragma once
 
 #include <string.h>
 #include <sys/resource.h>
@@ -96,5 +95,3 @@ struct gn_container {
 	bool has_variables; /* the program's environment contains NAME, IP and the like */
 	bool init, read_only, tty, stdin_open, no_new_privileges, seccomp, privileged;
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A planned fault of a program's disk or files, and which nodes have a real disk. */
-#ifndef GN_TOPO_DISK_H
-#define GN_TOPO_DISK_H
+#pragma once
 
 #include "topo/disk_access.h"
 #include "topo/topology.h"
@@ -19,5 +18,3 @@ struct gn_disk_fault {
 
 bool gn_has_real_disk(const struct gn_topology *t, uint32_t node);
 bool gn_any_real_disk(const struct gn_topology *t);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* What the planner and the nodes both know about disk faults. */
-#ifndef GN_TOPO_DISK_ACCESS_H
-#define GN_TOPO_DISK_ACCESS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -14,5 +13,3 @@ enum { GN_DISK_PATTERN_MAX = 255 };
 /* Return whether @pattern matches the absolute @path or a directory above it. A relative pattern may begin at
  * any directory, and the empty one matches everything. */
 bool gn_disk_path_matches(const char *pattern, const char *path);
-
-#endif

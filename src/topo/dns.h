@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The answers of the name server that nodes on `networks:` query (RFC 1035, 3596 and 6891), without any I/O.
  */
-#ifndef GN_TOPO_DNS_H
-#define GN_TOPO_DNS_H
+#pragma once
 
 #include "topo/networks.h"
 
@@ -22,5 +21,3 @@ void gn_dns_zone_init(struct gn_dns_zone *z, const struct gn_topology *t);
  * UDP. Return: the length of the answer in @ret, or 0 if there must be no answer. */
 size_t gn_dns_answer(struct gn_dns_zone *z, uint32_t node, const uint8_t *query, size_t n, bool stream,
 		     uint8_t ret[GN_DNS_MESSAGE_MAX]);
-
-#endif

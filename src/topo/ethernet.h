@@ -4,8 +4,7 @@
  * interfaces, addresses, routes and services that an administrator would set up on each node. The topology
  * owns this data.
  */
-#ifndef GN_TOPO_ETHERNET_H
-#define GN_TOPO_ETHERNET_H
+#pragma once
 
 #include "config/diagnostics.h"
 #include "topo/topology.h"
@@ -220,5 +219,3 @@ bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);
 const struct gn_interface *gn_next_interface(const struct gn_topology *t, const struct gn_interface *i);
 
 bool gn_serves_dhcp(const struct gn_setup *s);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The plan of an exchange: one request to a service and its reply. live/node/exchange/exchange.h executes
  * it. All texts are templates, in which variables such as $NAME are replaced for each request. */
-#ifndef GN_TOPO_EXCHANGE_H
-#define GN_TOPO_EXCHANGE_H
+#pragma once
 
 #include <stdio.h>
 
@@ -86,5 +85,3 @@ enum { GN_URL_HOST_SIZE = 256 };
 
 /* Copy the host of @url (RFC 3986, 3.2) to @ret. Return: NULL, or what is wrong with the URL. */
 const char *gn_url_parse(const char *url, char ret[GN_URL_HOST_SIZE]);
-
-#endif

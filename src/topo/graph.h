@@ -4,8 +4,7 @@
  * random number generator, and uses only integer arithmetic, so every machine produces the same graph.
  * Vertices are numbered from 0 to nodes - 1.
  */
-#ifndef GN_TOPO_GRAPH_H
-#define GN_TOPO_GRAPH_H
+#pragma once
 
 #include "config/keys.h"
 #include "util/rand.h"
@@ -77,5 +76,3 @@ struct gn_chung_lu {
  * return value are as for gn_graph_make().
  */
 int gn_graph_make_chung_lu(const struct gn_chung_lu *model, struct gn_rand *rand, struct gn_edges *ret);
-
-#endif

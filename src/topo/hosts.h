@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The host names and aliases of nodes, and the hosts(5) files that list them. */
-#ifndef GN_TOPO_HOSTS_H
-#define GN_TOPO_HOSTS_H
+#pragma once
 
 #include "topo/ethernet.h"
 
@@ -51,5 +50,3 @@ void gn_hosts_write_own(const struct gn_topology *t, uint32_t node, FILE *f);
 
 /* Write the lines for the node's key `hosts`. */
 void gn_hosts_write_extra(const struct gn_topology *t, uint32_t node, FILE *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The plan of the `hunt:` block. Only `gossipnet hunt` acts on it. */
-#ifndef GN_TOPO_HUNT_H
-#define GN_TOPO_HUNT_H
+#pragma once
 
 #include "topo/names.h"
 #include "topo/topology.h"
@@ -38,5 +37,3 @@ struct gn_hunt_plan {
 	bool has_seeded_links; /* another seed may give the topology other links or classes */
 	const char *place;     /* of the block, or else of the file, as "FILE:LINE:COL" */
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Hash table of the node and group names in a topology. A group named n has the members n1, n2 and so on.
  * Member names are not stored; a lookup parses their numeric suffix. */
-#ifndef GN_TOPO_NAMES_H
-#define GN_TOPO_NAMES_H
+#pragma once
 
 #include "config/diagnostics.h"
 
@@ -64,5 +63,3 @@ int gn_compare_ids(const void *pa, const void *pb);
 
 /* Sort the @n values of @ids in ascending order and remove duplicates. Return how many remain. */
 uint32_t gn_sort_unique_ids(uint32_t *ids, uint32_t n);
-
-#endif

@@ -9,8 +9,7 @@
  * discovery crosses a link: 500 nodes need 1000 entries instead of 250,000. The result is an ordinary
  * Ethernet topology; see ethernet/networks.c.
  */
-#ifndef GN_TOPO_NETWORKS_H
-#define GN_TOPO_NETWORKS_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/ip.h"
@@ -65,5 +64,3 @@ static inline const struct gn_net_port *gn_nets_shared_port(const struct gn_topo
 				return &nets->ports[k];
 	return NULL;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Packet filters for Ethernet frames, written in tcpdump's syntax; see pcap-filter(7). */
-#ifndef GN_TOPO_PACKET_FILTER_H
-#define GN_TOPO_PACKET_FILTER_H
+#pragma once
 
 #include "util/err.h"
 
@@ -16,5 +15,3 @@ struct gn_packet_filter *gn_packet_filter_free(struct gn_packet_filter *f);
  * number of bytes in @frame. */
 bool gn_packet_matches(const struct gn_packet_filter *f, const uint8_t *frame, uint32_t size,
 		       uint32_t captured);
-
-#endif

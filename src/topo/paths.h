@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Computes the path that a packet takes through a topology, exactly as in the live network: hosts and
  * routers use longest-prefix matching, and switches forward along the LAN's spanning tree. */
-#ifndef GN_TOPO_PATHS_H
-#define GN_TOPO_PATHS_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -65,5 +64,3 @@ static inline uint32_t gn_port_lan(const struct gn_topology *t, const struct gn_
 		return GN_NONE;
 	return t->nodes[t->links[port->link].node[!port->end]].lan;
 }
-
-#endif

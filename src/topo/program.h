@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The settings of a user program that runs in a node, as given in the topology file. This is plain data
  * that the topology owns. */
-#ifndef GN_TOPO_PROGRAM_H
-#define GN_TOPO_PROGRAM_H
+#pragma once
 
 #include "config/enums.h"
 #include "util/time.h"
@@ -157,5 +156,3 @@ uint64_t gn_sysctl_number(const struct gn_sysctl *list, const char *path, uint32
 bool gn_sysctl_read_numbers(const char *text, uint32_t index, uint64_t *ret);
 
 bool gn_sysctl_is_simulated(const struct gn_sysctl *s);
-
-#endif

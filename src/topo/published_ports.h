@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The TCP and UDP ports of nodes that the key `ports:` publishes on the machine's loopback interface. */
-#ifndef GN_TOPO_PUBLISHED_PORTS_H
-#define GN_TOPO_PUBLISHED_PORTS_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/ip.h"
@@ -22,5 +21,3 @@ struct gn_published_ports {
 	uint32_t n;
 	struct gn_published_port all[GN_PUBLISHED_PORTS_MAX];
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The topology keys `regions:` and `region:`. A region is a router that has the region's name. The routers
  * form a full mesh, and each node of a region (gn_node.region) is attached to the region's router. */
-#ifndef GN_TOPO_REGIONS_H
-#define GN_TOPO_REGIONS_H
+#pragma once
 
 #include "topo/names.h"
 #include "topo/topology.h"
@@ -39,5 +38,3 @@ static inline const struct gn_region *gn_region_named(const struct gn_topology *
 
 	return r && r->router == name->first ? r : NULL;
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The states of a node's program, as the key `state:` defines them. A node has states if its program's
  * n_states is not zero. The topology owns the data. */
-#ifndef GN_TOPO_STATES_H
-#define GN_TOPO_STATES_H
+#pragma once
 
 #include "topo/exchange.h"
 
@@ -33,5 +32,3 @@ static inline bool gn_state_is_polled(const struct gn_state_plan *s)
 
 /* While a poll is unanswered, the table `slow_poll` is updated at this interval. */
 #define GN_SLOW_POLL (50 * GN_MSEC)
-
-#endif

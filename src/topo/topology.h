@@ -11,8 +11,7 @@
  *
  * Nodes and links are numbered consecutively from 0, in file order.
  */
-#ifndef GN_TOPO_TOPOLOGY_H
-#define GN_TOPO_TOPOLOGY_H
+#pragma once
 
 #include "config/shape.h"
 #include "gossipnet/protocol.h"
@@ -683,5 +682,3 @@ static inline uint32_t gn_node_of_slot(const struct gn_topology *t, uint32_t slo
 {
 	return slot < t->n_nodes ? slot : t->actions[slot - t->n_nodes].targets[0];
 }
-
-#endif

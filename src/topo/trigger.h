@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The event for which a schedule entry with the key `when` waits. The topology owns this data. */
-#ifndef GN_TOPO_TRIGGER_H
-#define GN_TOPO_TRIGGER_H
+#pragma once
 
 #include "config/selector_keys.h"
 #include "topo/topology.h"
@@ -26,5 +25,3 @@ static inline bool gn_trigger_holds_call(enum gn_trigger_kind kind)
 {
 	return kind == GN_ON_WRITE || kind == GN_ON_SYNC;
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* How a live run records the resources and the traffic of its nodes: the keys `resource_interval` and
  * `port_names`, and the names of well-known ports. */
-#ifndef GN_TOPO_USAGE_H
-#define GN_TOPO_USAGE_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -25,5 +24,3 @@ const struct gn_port_name *gn_port_name_at(const struct gn_topology *t, size_t i
 
 /* Return the name of the service on @port of the IP @protocol, or NULL. */
 const char *gn_port_service(const struct gn_topology *t, unsigned protocol, unsigned port);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The variables that describe a node and its group to the programs and commands in the node. */
-#ifndef GN_TOPO_VARIABLES_H
-#define GN_TOPO_VARIABLES_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/ip.h"
@@ -28,5 +27,3 @@ void gn_node_variables_expand(const struct gn_topology *t, uint32_t node, const 
  * that value. The strings are borrowed for the call. */
 void gn_group_variables(const struct gn_topology *t, uint32_t node,
 			void (*take)(void *context, const char *name, const char *value), void *context);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A running or finished run that `gossipnet view` or `gossipnet top` displays: its result database and,
  * while it is running, its control connection. */
-#ifndef GN_UI_OBSERVED_RUN_H
-#define GN_UI_OBSERVED_RUN_H
+#pragma once
 
 #include <limits.h>
 #include <sqlite3.h>
@@ -37,5 +36,3 @@ int gn_observed_run_open(struct gn_observed_run *l, bool wait, struct gn_err *er
 void gn_observed_run_refresh(struct gn_observed_run *l);
 
 void gn_observed_run_done(struct gn_observed_run *l);
-
-#endif

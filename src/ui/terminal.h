@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A full-screen terminal with unbuffered keyboard input. */
-#ifndef GN_UI_TERMINAL_H
-#define GN_UI_TERMINAL_H
+#pragma once
 
 #include <stdbool.h>
 #include <termios.h>
@@ -33,5 +32,3 @@ void gn_terminal_leave(struct gn_terminal *t);
 /* Wait for a key press until the time @until, and update the terminal size in @t. Return: the byte that
  * was typed, or a value of enum gn_terminal_key. */
 int gn_terminal_read_key(struct gn_terminal *t, gn_time until);
-
-#endif

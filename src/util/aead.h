@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Authenticated encryption for the traffic between the machines of a distributed run, from libsodium. */
-#ifndef GN_UTIL_AEAD_H
-#define GN_UTIL_AEAD_H
+#pragma once
 
 #include "util/err.h"
 
@@ -25,5 +24,3 @@ void gn_aead_seal(const struct gn_aead_key *key, uint64_t nonce, uint8_t *data, 
 
 /* Verify and decrypt in place @n bytes, which include the tag. Return: whether they are authentic. */
 bool gn_aead_open(const struct gn_aead_key *key, uint64_t nonce, uint8_t *data, size_t n);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* AES-128-GCM from OpenSSL's libcrypto, for bulk traffic. With AES in hardware, it encrypts a packet in a
  * quarter of the time that util/aead.h takes, and in half of the time of the AES in libsodium 1.0.18. */
-#ifndef GN_UTIL_AES_GCM_H
-#define GN_UTIL_AES_GCM_H
+#pragma once
 
 #include "util/aead.h"
 
@@ -18,5 +17,3 @@ struct gn_aes_gcm *gn_aes_gcm_free(struct gn_aes_gcm *c);
 /* Like gn_aead_seal() and gn_aead_open(). */
 void gn_aes_gcm_seal(struct gn_aes_gcm *c, uint64_t nonce, uint8_t *data, size_t n);
 bool gn_aes_gcm_open(struct gn_aes_gcm *c, uint64_t nonce, uint8_t *data, size_t n);
-
-#endif

@@ -5,8 +5,7 @@
  * An allocation that the input can make huge, such as the state of ten million simulated nodes or the
  * contents of a file, uses calloc() or gn_grow() instead, and its caller refuses the input with a message.
  */
-#ifndef GN_UTIL_ALLOC_H
-#define GN_UTIL_ALLOC_H
+#pragma once
 
 #include <stddef.h>
 #include <stdio.h>
@@ -60,5 +59,3 @@ char *gn_write_to_string(void (*write)(const void *context, FILE *f), const void
  * is valid until the next element is added. */
 #define GN_APPEND(array, n, cap) (gn_append_room(&(array), (n), &(cap), sizeof(*(array))), &(array)[(n)++])
 void gn_append_room(void *array, size_t n, size_t *cap, size_t size);
-
-#endif

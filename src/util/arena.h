@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Arena allocator: many small allocations, such as the nodes of a parse tree, that are all freed together.
  * As in util/alloc.h, they cannot fail. */
-#ifndef GN_UTIL_ARENA_H
-#define GN_UTIL_ARENA_H
+#pragma once
 
 #include "util/util.h"
 
@@ -26,5 +25,3 @@ void gn_arena_reset(struct gn_arena *a);
 
 /* Free all memory of the arena and leave the arena empty. */
 void gn_arena_done(struct gn_arena *a);
-
-#endif

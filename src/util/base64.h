@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Base64 (RFC 4648). */
-#ifndef GN_UTIL_BASE64_H
-#define GN_UTIL_BASE64_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -10,5 +9,3 @@ extern const char gn_base64_digits[];
 /* Decode base64, skipping line breaks. @to needs room for strlen(@text) bytes, and may be @text; if it is
  * NULL, the bytes are only counted. Return: the number of bytes, or -1 if @text is not valid base64. */
 ssize_t gn_bytes_from_base64(const char *text, char *to);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A growable output buffer for a non-blocking file descriptor whose reader may be slow. */
-#ifndef GN_UTIL_BUFFER_H
-#define GN_UTIL_BUFFER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,5 +19,3 @@ bool gn_buffer_add(struct gn_buffer *b, const char *text, size_t n, size_t max);
 int gn_buffer_write(struct gn_buffer *b, int fd);
 
 void gn_buffer_done(struct gn_buffer *b);
-
-#endif

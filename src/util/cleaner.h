@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A child process that waits for the end of its parent and then cleans up, even after SIGKILL. */
-#ifndef GN_UTIL_CLEANER_H
-#define GN_UTIL_CLEANER_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -22,5 +21,3 @@ int gn_cleaner_start(struct gn_cleaner *c, void (*clean)(const void *context), c
 
 /* End the process without its cleanup, which is then up to the caller. */
 void gn_cleaner_dismiss(struct gn_cleaner *c);
-
-#endif

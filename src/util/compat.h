@@ -3,8 +3,7 @@
  * Functions that glibc only provides since version 2.36: pidfds, the new mount API and arc4random(). Include
  * this header instead of <sys/pidfd.h> and <sys/mount.h>.
  */
-#ifndef GN_UTIL_COMPAT_H
-#define GN_UTIL_COMPAT_H
+#pragma once
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,6 +53,4 @@ static inline uint32_t arc4random(void)
 		abort();
 	return value;
 }
-#endif
-
 #endif

@@ -8,8 +8,7 @@
  * run therefore swaps that ID with the containers' root, and has its own copy of the layers. The swap is not
  * the default, because the user could not simply remove the files that root creates in a bind mount.
  */
-#ifndef GN_UTIL_CONTAINER_IDS_H
-#define GN_UTIL_CONTAINER_IDS_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -87,5 +86,3 @@ int gn_user_namespace_map(pid_t pid, const struct gn_container_ids *ids, bool ke
 /* Create a user namespace whose maps @map writes for the process @pid. Return: its descriptor, or -Exxx. */
 int gn_user_namespace_new(int (*map)(pid_t pid, const void *context, struct gn_err *err), const void *context,
 			  struct gn_err *err);
-
-#endif

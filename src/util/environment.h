@@ -7,8 +7,7 @@
  * Network features such as netem and eBPF are not stored here. A probe costs a namespace and may load a
  * kernel module, so only the features that the topology uses are probed (live/environment/environment.h).
  */
-#ifndef GN_UTIL_ENVIRONMENT_H
-#define GN_UTIL_ENVIRONMENT_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -35,5 +34,3 @@ static inline const char *gn_shaper_kind_name(enum gn_shaper_kind shaper)
 /* The environment inside the guest kernel, which accesses the result directory through hostfs. */
 #define GN_GUEST_ENVIRONMENT \
 	((struct gn_environment){ .is_guest = true, .is_real_root = true, .owns_sysctls = true })
-
-#endif

@@ -4,8 +4,7 @@
  * caller-owned struct gn_err. That is its last parameter, and may be NULL. The failing function does not
  * print the message; the caller that handles the error does.
  */
-#ifndef GN_UTIL_ERR_H
-#define GN_UTIL_ERR_H
+#pragma once
 
 #include "util/util.h"
 
@@ -23,5 +22,3 @@ int gn_fail(struct gn_err *err, int code, const char *fmt, ...) GN_PRINTF(3, 4);
 
 /* Prefix the existing error message with the formatted context and ": ", and return @code. */
 int gn_wrap(struct gn_err *err, int code, const char *fmt, ...) GN_PRINTF(3, 4);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends and receives fixed-size messages on a Unix socket, optionally with a file descriptor (SCM_RIGHTS). */
-#ifndef GN_UTIL_FD_PASSING_H
-#define GN_UTIL_FD_PASSING_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,5 +12,3 @@ bool gn_send_with_fd(int socket, const void *data, size_t size, int fd);
 /* Receive a message. @ret_fd receives the attached descriptor, which the caller must close, or -1. Return:
  * true if a message of exactly @size bytes was received. */
 bool gn_receive_with_fd(int socket, void *data, size_t size, int *ret_fd);
-
-#endif

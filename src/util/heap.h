@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A binary heap in memory that the caller provides. It is a macro, so that the comparisons are inlined. */
-#ifndef GN_UTIL_HEAP_H
-#define GN_UTIL_HEAP_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -60,5 +59,3 @@
 		name##_down(h, n - 1, 0, *name##_at(h, n - 1));                                            \
 		return top;                                                                                \
 	}
-
-#endif

@@ -3,8 +3,7 @@
  * Directories that a process holds with flock() while it needs them, so that a later process can remove those
  * whose holder was killed. Unlike a process ID, a lock is never reused and is valid in every PID namespace.
  */
-#ifndef GN_UTIL_HELD_DIR_H
-#define GN_UTIL_HELD_DIR_H
+#pragma once
 
 /* Open the directory @path in @at and lock it with the flock() @operation. Return: the descriptor that holds
  * the lock, or -Exxx, which is -ENOENT if the directory was moved or removed before the lock was granted. */
@@ -17,5 +16,3 @@ int gn_held_dir_create(char *path);
 /* Call @remove with the path of each directory in @parent that matches the fnmatch() @pattern, belongs to the
  * calling user, and is held by no process. */
 void gn_held_dir_sweep(const char *parent, const char *pattern, void (*remove)(const char *path));
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A small HTTP server on top of libmicrohttpd, which is loaded when the first server starts. */
-#ifndef GN_UTIL_HTTP_SERVER_H
-#define GN_UTIL_HTTP_SERVER_H
+#pragma once
 
 #include <sys/socket.h>
 
@@ -64,5 +63,3 @@ const char *gn_http_parameter(const struct gn_http_request *r, const char *name)
 
 /* Queue the response to the HTTP request @r. If that fails, the connection is closed. */
 void gn_http_respond(struct gn_http_request *r, const struct gn_http_response *response);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* IPv4, IPv6 and Ethernet addresses: parsing, formatting and prefix arithmetic; the Internet checksum. */
-#ifndef GN_UTIL_IP_H
-#define GN_UTIL_IP_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -79,5 +78,3 @@ static inline uint16_t gn_ip_fold(uint64_t sum)
 		sum = (sum & 0xffff) + (sum >> 16);
 	return (uint16_t)sum;
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Lenient accessors for fields of untrusted JSON objects: a field that is missing or has the wrong type
  * reads as "", 0 or false. Also builders for small documents, which cannot fail. */
-#ifndef GN_UTIL_JSON_FIELDS_H
-#define GN_UTIL_JSON_FIELDS_H
+#pragma once
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -34,5 +33,3 @@ static inline void gn_json_add(json_t *container, const char *key, json_t *value
 		: json_array_append_new(container, value))
 		gn_out_of_memory();
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds values in JSON text (RFC 8259) without converting them. Unlike a parser that builds a tree, this
  * accepts numbers of any size and every string escape, and it leaves the text unchanged. */
-#ifndef GN_UTIL_JSON_SPAN_H
-#define GN_UTIL_JSON_SPAN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,5 +37,3 @@ uint64_t gn_json_span_natural(struct gn_json_span s);
 
 /* Print @s without the white space between its tokens. */
 void gn_json_span_print(struct gn_json_span s, FILE *f);
-
-#endif

@@ -11,8 +11,7 @@
  * The make variable LOADED lists these libraries, and the build defines the file name of each as a
  * GN_FILE_ macro.
  */
-#ifndef GN_UTIL_LIBRARY_H
-#define GN_UTIL_LIBRARY_H
+#pragma once
 
 #include "util/err.h"
 
@@ -25,5 +24,3 @@
  * @functions. The library is never unloaded. Return: 0 or -ELIBACC.
  */
 int gn_library_load(const char *file, const char *names, void *functions, struct gn_err *err);
-
-#endif

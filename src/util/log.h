@@ -4,8 +4,7 @@
  * subcommands and the code that drives a run, a report or a remote job write log messages. The protocols
  * and the topology model return errors to their callers instead.
  */
-#ifndef GN_UTIL_LOG_H
-#define GN_UTIL_LOG_H
+#pragma once
 
 #include "util/util.h"
 
@@ -27,5 +26,3 @@ void gn_log_set_progress_shown(bool shown);
 
 /* Log one line. @fmt has no trailing newline. */
 void gn_log(enum gn_log_level level, const char *fmt, ...) GN_PRINTF(2, 3);
-
-#endif

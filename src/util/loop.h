@@ -8,8 +8,7 @@
  * gn_timer_set(..., GN_NEVER) before free(). A callback may register or unregister anything, and may run
  * the same loop recursively. An open loop must not be moved in memory.
  */
-#ifndef GN_UTIL_LOOP_H
-#define GN_UTIL_LOOP_H
+#pragma once
 
 #include <poll.h>
 #include <sys/epoll.h>
@@ -111,5 +110,3 @@ bool gn_keep_waiting(const struct gn_cancel_check *p);
 /* Wait for the poll(2) @events on a single descriptor, without an event loop, until the time @until (0: do
  * not block). Return: true if an event, a hang-up or an error occurred. */
 bool gn_wait_for(int fd, short events, gn_time until);
-
-#endif

@@ -4,8 +4,7 @@
  * it in shared memory, and any number of processes convert times without a system call. Updates are
  * continuous: they change the rate but never step the converted time.
  */
-#ifndef GN_UTIL_MACHINE_CLOCK_H
-#define GN_UTIL_MACHINE_CLOCK_H
+#pragma once
 
 #include <stdatomic.h>
 
@@ -31,5 +30,3 @@ struct gn_clock_estimate gn_machine_clock_get(const struct gn_machine_clock *c);
  * in a difference. */
 gn_time gn_clock_to_agent(const struct gn_clock_estimate *e, gn_time coordinator);
 gn_time gn_clock_to_coordinator(const struct gn_clock_estimate *e, gn_time agent);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Builds a mount tree by descriptor: creates detached mounts, attaches them, and opens paths within the tree.
  * See open_tree(2), fsmount(2) and openat2(2). */
-#ifndef GN_UTIL_MOUNT_H
-#define GN_UTIL_MOUNT_H
+#pragma once
 
 #include "util/compat.h"
 
@@ -37,5 +36,3 @@ int gn_root_open(int root, const char *path, int flags);
 
 /* Likewise, but fail at any symbolic link. */
 int gn_root_open_exactly(int root, const char *path, int flags);
-
-#endif

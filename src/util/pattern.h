@@ -2,8 +2,7 @@
 /* Regular expressions (PCRE2) for matching the output lines of the user's programs. In a pattern, the
  * placeholder $EVENT matches the name of a gossip event, such as "event-1", and $NUMBER matches only
  * its number. */
-#ifndef GN_UTIL_PATTERN_H
-#define GN_UTIL_PATTERN_H
+#pragma once
 
 #include "util/err.h"
 
@@ -56,5 +55,3 @@ bool gn_pattern_capture(const struct gn_pattern *p, const struct gn_pattern_subj
  * carriage returns and NUL bytes around the name as the ends of the line. */
 bool gn_pattern_reports(struct gn_pattern *p, const struct gn_pattern_subject *s,
 			const struct gn_event_name *name);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Sanitizes untrusted text so that it is safe to print on a terminal or in a line-oriented log. */
-#ifndef GN_UTIL_PRINTABLE_H
-#define GN_UTIL_PRINTABLE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,5 +23,3 @@ bool gn_join_lines(char *text);
 /* Copy @text as one printable line: each unsafe character becomes an escape sequence of YAML, such as \n or
  * \x1b, and each character in @also gets a backslash. Return: a string that the caller frees, or NULL. */
 char *gn_escape(const char *text, const char *also);
-
-#endif

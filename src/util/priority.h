@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* CPU scheduling priorities, which keep gossipnet's own processes responsive while thousands of node
  * processes are runnable. */
-#ifndef GN_UTIL_PRIORITY_H
-#define GN_UTIL_PRIORITY_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -31,5 +30,3 @@ void gn_priority_restore_timer_slack(void);
  */
 void gn_priority_share_session(bool shares);
 bool gn_priority_shares_session(void);
-
-#endif

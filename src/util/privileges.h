@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The one place where a process gives up its user ID and its capabilities, for good or for a while. */
-#ifndef GN_UTIL_PRIVILEGES_H
-#define GN_UTIL_PRIVILEGES_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -88,5 +87,3 @@ void gn_restore_root(void);
  * effective user was changed.
  */
 bool gn_switch_to_dir_owner(const char *directory);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the state of processes and of listening sockets from /proc; see proc(5). */
-#ifndef GN_UTIL_PROC_H
-#define GN_UTIL_PROC_H
+#pragma once
 
 #include <dirent.h>
 
@@ -60,5 +59,3 @@ bool gn_has_own_proc(pid_t pid);
 
 /* Return whether a TCP or UDP socket in the caller's network namespace listens on @port. */
 bool gn_port_is_open(unsigned port);
-
-#endif

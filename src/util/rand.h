@@ -4,8 +4,7 @@
  * generators", ACM TOMS 47, 2021), initialized with splitmix64. There is no global generator; each module
  * keeps its own generator state.
  */
-#ifndef GN_UTIL_RAND_H
-#define GN_UTIL_RAND_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -58,5 +57,3 @@ static inline bool gn_rand_chance(struct gn_rand *r, uint32_t ppm)
 {
 	return ppm && gn_rand_below(r, 1000000) < ppm;
 }
-
-#endif

@@ -3,8 +3,7 @@
  * Waiting for children and for signals at once; one signalfd delivers both. A process with an event loop uses
  * struct gn_reaper. A process that waits for nothing else blocks in gn_reap_any().
  */
-#ifndef GN_UTIL_REAPER_H
-#define GN_UTIL_REAPER_H
+#pragma once
 
 #include <signal.h>
 #include <sys/signalfd.h>
@@ -54,5 +53,3 @@ void gn_reap_all(pid_t *pids, size_t n, struct gn_signals *signals, gn_time unti
 /* The whole work of an init process, which needs no descriptor: reap orphans until @child exits. With
  * @forwards, pass all signals on to @child. Return: its status from waitpid(). */
 int gn_reap_as_init(pid_t child, bool forwards);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes output files atomically, through a temporary file and rename(), and safely when running as root. */
-#ifndef GN_UTIL_SAVE_H
-#define GN_UTIL_SAVE_H
+#pragma once
 
 #include "util/err.h"
 
@@ -47,5 +46,3 @@ int gn_save_open(const char *path);
 
 /* Remove the temporary files that the killed process @pid left in @directory. */
 void gn_save_remove_temporaries(const char *directory, pid_t pid);
-
-#endif

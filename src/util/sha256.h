@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* SHA-256 helpers. */
-#ifndef GN_UTIL_SHA256_H
-#define GN_UTIL_SHA256_H
+#pragma once
 
 #include "util/util.h"
 
@@ -18,5 +17,3 @@ int gn_sha256_of_file(int fd, off_t size, struct gn_sha256 *ret);
 
 /* Likewise, but for the @size bytes at @offset. */
 int gn_sha256_of_part(int fd, off_t offset, off_t size, struct gn_sha256 *ret);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Signals: parses their names, and receives those that interrupt a run, and SIGCHLD, through a signalfd. */
-#ifndef GN_UTIL_SIGNALS_H
-#define GN_UTIL_SIGNALS_H
+#pragma once
 
 #include <signal.h>
 
@@ -54,5 +53,3 @@ void gn_signals_close(struct gn_signals *s);
 /* Return the signal that @text names, such as "QUIT", "sigquit", "SIGRTMIN+3" or "3"; or 0 if there is none.
  */
 int gn_signal_number(const char *text);
-
-#endif

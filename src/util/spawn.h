@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Creating and reaping child processes. Every child process of gossipnet is created by gn_spawn(). */
-#ifndef GN_UTIL_SPAWN_H
-#define GN_UTIL_SPAWN_H
+#pragma once
 
 #include <signal.h>
 #include <sys/types.h>
@@ -117,5 +116,3 @@ sigset_t gn_sigset(const int *signals);
 /* Make the kernel send SIGKILL to the calling process when its parent, whose PID is @parent, exits.
  * Return: 0, or -ESRCH if the parent has exited already. */
 int gn_die_with_parent(pid_t parent, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads and writes kernel settings in /proc and /sys. */
-#ifndef GN_UTIL_SYSCTL_H
-#define GN_UTIL_SYSCTL_H
+#pragma once
 
 #include <stdint.h>
 
@@ -11,5 +10,3 @@ uint64_t gn_sysctl_read(const char *path, const char *key, uint64_t fallback);
 
 /* Write @text to the existing file @path. Return: 0 or -errno. */
 int gn_sysctl_write(const char *path, const char *text);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads text files as editors and spreadsheets save them: handles byte order marks, UTF-16, UTF-32, CR
  * line endings and no-break spaces. */
-#ifndef GN_UTIL_TEXT_H
-#define GN_UTIL_TEXT_H
+#pragma once
 
 #include <stddef.h>
 #include <stdio.h>
@@ -27,5 +26,3 @@ size_t gn_text_normalize(char *text, size_t n, const char *before);
  * be converted is returned unchanged.
  */
 int gn_text_slurp(FILE *f, size_t max, char **ret, size_t *ret_n);
-
-#endif

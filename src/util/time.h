@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Time types and clock access. All times and durations are unsigned nanoseconds. Protocols (src/proto)
  * never read a clock. */
-#ifndef GN_UTIL_TIME_H
-#define GN_UTIL_TIME_H
+#pragma once
 
 #include <stdint.h>
 #include <time.h>
@@ -44,5 +43,3 @@ static inline struct timespec gn_timespec(gn_dur d)
 {
 	return (struct timespec){ .tv_sec = (time_t)(d / GN_SEC), .tv_nsec = (long)(d % GN_SEC) };
 }
-
-#endif

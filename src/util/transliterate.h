@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Transliterates accented Latin, Cyrillic and Greek letters to ASCII, for use in node names. */
-#ifndef GN_UTIL_TRANSLITERATE_H
-#define GN_UTIL_TRANSLITERATE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -13,5 +12,3 @@ const char *gn_transliterate(uint32_t c, char buf[6]);
 /* If @text has spaces or accents, as "São Paulo" does, write the name sao-paulo to @buf and return @buf.
  * Otherwise, or if it has no transliteration that fits, return @text. */
 const char *gn_place_name(const char *text, char *buf, size_t size);
-
-#endif

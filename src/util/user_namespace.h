@@ -6,8 +6,7 @@
  * maps one user and one group ID, and the subordinate IDs if the run has containers. Root without
  * CAP_SYS_ADMIN, as in a container, maps all of its IDs.
  */
-#ifndef GN_UTIL_USER_NAMESPACE_H
-#define GN_UTIL_USER_NAMESPACE_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -36,5 +35,3 @@ int gn_user_namespace_join_owner(int fd, struct gn_err *err);
 
 /* In a new user namespace, give the caller's former IDs the numbers @uid and @gid. Return: 0 or -errno. */
 int gn_user_namespace_map_own(uid_t uid, gid_t gid, uid_t outer_uid, gid_t outer_gid);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* UTF-8 encoding and decoding (RFC 3629), and classification of code points. */
-#ifndef GN_UTIL_UTF8_H
-#define GN_UTIL_UTF8_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,5 +19,3 @@ bool gn_utf8_is_safe(uint32_t c);
 /* Return true if @c passes gn_utf8_is_safe() and is not a no-break space, an invisible character or a
  * noncharacter. */
 bool gn_utf8_is_printable(uint32_t c);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What the C library lacks and all layers need: common macros, cleanup on scope exit, growable arrays,
  * complete reads and writes, and functions on strings and paths. */
-#ifndef GN_UTIL_UTIL_H
-#define GN_UTIL_UTIL_H
+#pragma once
 
 #include <errno.h>
 #include <stdbool.h>
@@ -129,5 +128,3 @@ const char *gn_nearest(const char *word, const char *(*next)(const void *ctx, si
 
 /* Return whether @path is the directory @dir or lies below it. */
 bool gn_is_below(const char *path, const char *dir);
-
-#endif

@@ -4,8 +4,7 @@
  * a tree meanwhile, so the walk never follows a symbolic link, and ends if a directory is moved out from
  * under it. They can also nest directories without limit, so it neither recurses nor keeps parents open.
  */
-#ifndef GN_UTIL_WALK_H
-#define GN_UTIL_WALK_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -62,5 +61,3 @@ int gn_empty_directory(int dir, const char *name, bool (*keeps)(const void *cont
  * Return: 0, or the first error.
  */
 int gn_copy_directory(int from, int to, bool is_exact, char ret_lost[256]);
-
-#endif

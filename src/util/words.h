@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Splits a command line into words as Docker Compose does: with a shell's quotes and backslashes, but without
  * any expansion. */
-#ifndef GN_UTIL_WORDS_H
-#define GN_UTIL_WORDS_H
+#pragma once
 
 #include "util/arena.h"
 
@@ -12,5 +11,3 @@
  * Return: 0, or -EINVAL if a quote is not closed or the text ends with a backslash.
  */
 int gn_split_words(struct gn_arena *arena, const char *text, const char *const **ret, const char **ret_rest);
-
-#endif

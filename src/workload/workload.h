@@ -4,8 +4,7 @@
  * emulated node. Each records its measurements in the run's results through the node API socket (see
  * gossipnet-api(7)), or prints them if there is no such socket. Most run until they are killed.
  */
-#ifndef GN_WORKLOAD_WORKLOAD_H
-#define GN_WORKLOAD_WORKLOAD_H
+#pragma once
 
 #include "util/err.h"
 
@@ -15,5 +14,3 @@ int gn_app_run(char **words, int n, struct gn_err *err);
 
 /* Print one line of help for each built-in workload. */
 void gn_app_print_help(FILE *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Parses EDN, and JSON as a dialect of it, one value at a time. Scalars keep their text. */
-#ifndef GN_HISTORY_FILES_EDN_H
-#define GN_HISTORY_FILES_EDN_H
+#pragma once
 
 #include "util/err.h"
 
@@ -50,5 +49,3 @@ bool gn_edn_is(const struct gn_edn *v, const char *word);
 
 /* Return the value of @v if it is a natural number below 2^61, or else -1. */
 int64_t gn_edn_natural(const struct gn_edn *v);
-
-#endif

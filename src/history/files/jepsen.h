@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the histories that Jepsen and other tools record; see gossipnet-history(5). */
-#ifndef GN_HISTORY_FILES_JEPSEN_H
-#define GN_HISTORY_FILES_JEPSEN_H
+#pragma once
 
 #include "history/history.h"
 #include "util/err.h"
@@ -26,5 +25,3 @@ struct gn_history_file {
 int gn_history_file_read(const char *text, size_t n, bool second, struct gn_history_file *ret,
 			 struct gn_err *err);
 void gn_history_file_done(struct gn_history_file *f);
-
-#endif

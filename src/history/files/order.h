@@ -3,8 +3,7 @@
  * Decides which entry of a history file precedes which. The evidence is the sequence of the entries, and
  * their times. Where the two disagree, a file can have two readings, and a verdict needs both.
  */
-#ifndef GN_HISTORY_FILES_ORDER_H
-#define GN_HISTORY_FILES_ORDER_H
+#pragma once
 
 #include "history/files/edn.h"
 
@@ -61,5 +60,3 @@ struct gn_order_reading {
  */
 int gn_entry_order_resolve(struct gn_entry_order *o, bool second, struct gn_order_reading *ret,
 			   struct gn_err *err);
-
-#endif

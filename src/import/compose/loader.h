@@ -8,8 +8,7 @@
  * gn_model_fail() jumps back to gn_compose_read(), and so does every function here that exceeds a limit.
  * Callers therefore hold no other resource.
  */
-#ifndef GN_IMPORT_COMPOSE_LOADER_H
-#define GN_IMPORT_COMPOSE_LOADER_H
+#pragma once
 
 #include <setjmp.h>
 
@@ -173,5 +172,3 @@ struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const 
 struct gn_yaml *gn_model_load(const struct gn_model_scope *s, const struct gn_yaml *files, unsigned depth);
 /* Apply the @profiles (a list), read the services' files, add what is implied, and report inconsistencies. */
 void gn_model_resolve(const struct gn_model_scope *s, struct gn_yaml *root, const struct gn_yaml *profiles);
-
-#endif

@@ -39,8 +39,7 @@
  * Within `x-gossipnet`, scalars keep the spelling and quoting of the file, so that they can be read like
  * those of a topology. `$NAME`, and `${NAME}` if NAME is not set, are left for gossipnet to substitute.
  */
-#ifndef GN_IMPORT_COMPOSE_MODEL_H
-#define GN_IMPORT_COMPOSE_MODEL_H
+#pragma once
 
 #include "config/yaml.h"
 
@@ -89,5 +88,3 @@ bool gn_compose_read(struct gn_yaml_reader *r, const struct gn_compose_options *
 
 /* Return the model @root as JSON text, which the caller frees, or NULL if out of memory. */
 char *gn_compose_json(const struct gn_yaml *root);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The readers of graph files, and the attributes that their formats share. */
-#ifndef GN_IMPORT_GRAPHS_GRAPHS_H
-#define GN_IMPORT_GRAPHS_GRAPHS_H
+#pragma once
 
 #include "import/map/map.h"
 
@@ -30,5 +29,3 @@ void gn_map_set_site_attr(struct gn_map *m, struct gn_map_site *site, const char
 			  struct gn_location at);
 void gn_map_set_link_attr(struct gn_map *m, struct gn_map_link *link, const char *key, const char *value,
 			  struct gn_location at);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The expat wrapper shared by the importers of XML graph formats. It selects a reader by the root element and
  * passes tags and text to the reader's callbacks. */
-#ifndef GN_IMPORT_GRAPHS_XML_H
-#define GN_IMPORT_GRAPHS_XML_H
+#pragma once
 
 #include <expat.h>
 
@@ -54,5 +53,3 @@ void gn_xml_set_value(struct gn_xml *x, struct gn_map_site *site, struct gn_map_
 		      const char *value);
 /* Record the element that has just begun as ignored, and call no callback for its contents or its end. */
 void gn_xml_skip(struct gn_xml *x, enum gn_ignored kind);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The libyaml wrapper shared by the importers of containerlab and Shadow. It selects a reader by the
  * top-level keys. All functions accept NULL for @y, and treat a node of the wrong type like NULL. */
-#ifndef GN_IMPORT_GRAPHS_YAML_NETWORK_H
-#define GN_IMPORT_GRAPHS_YAML_NETWORK_H
+#pragma once
 
 #include <yaml.h>
 
@@ -37,5 +36,3 @@ bool gn_doc_each(struct gn_doc *d, const yaml_node_t *y, gn_doc_visitor *visit, 
 
 void gn_containerlab_read(struct gn_doc *d, const yaml_node_t *root);
 void gn_shadow_read(struct gn_doc *d, const yaml_node_t *root);
-
-#endif

@@ -5,8 +5,7 @@
  * written out as a topology file with one router per site. If the file lists its own hosts and switches, they
  * are vertices of the graph too. The input that a parser does not use is collected for warnings.
  */
-#ifndef GN_IMPORT_MAP_MAP_H
-#define GN_IMPORT_MAP_MAP_H
+#pragma once
 
 #include "config/diagnostics.h"
 #include "import/map/options.h"
@@ -152,5 +151,3 @@ void gn_map_apply_loops(struct gn_map *m);
 
 /* Format the imported graph as a topology file. Return: a string that the caller frees. */
 char *gn_map_write(const struct gn_map *m);
-
-#endif

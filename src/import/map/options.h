@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The options of an import, which supply or override information in the input file. */
-#ifndef GN_IMPORT_MAP_OPTIONS_H
-#define GN_IMPORT_MAP_OPTIONS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -14,5 +13,3 @@ struct gn_import_options {
 	bool one_way;	 /* the times in a table are one-way delays, not round-trip times */
 	bool for_matrix; /* a topology names the table, so the user has no command-line options */
 };
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Lenient parsers for the numbers, times and rates in imported files, which use many notations. */
-#ifndef GN_IMPORT_MAP_QUANTITY_H
-#define GN_IMPORT_MAP_QUANTITY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -50,5 +49,3 @@ uint64_t gn_round_rate(double bps);
 
 /* Return true if @text denotes a missing value: an empty string, dashes, NaN, n/a, null and similar. */
 bool gn_is_missing_value(const char *text);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Types and functions shared by the source files that translate a Miminet network into a topology. */
-#ifndef GN_IMPORT_MIMINET_INTERNAL_H
-#define GN_IMPORT_MIMINET_INTERNAL_H
+#pragma once
 
 #include "config/node_kind.h"
 #include "config/yaml.h"
@@ -106,5 +105,3 @@ void gn_mimi_warn_unread(struct mimi *m, const struct gn_yaml *root);
 
 void gn_mimi_network(struct mimi *m, const struct gn_yaml *root);
 void gn_mimi_jobs(struct mimi *m, const struct gn_yaml *jobs);
-
-#endif

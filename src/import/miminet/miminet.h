@@ -6,8 +6,7 @@
  * parsing YAML text. Special characters in a value therefore cannot inject YAML keys or command arguments,
  * and error messages can point to the position in the JSON file.
  */
-#ifndef GN_IMPORT_MIMINET_MIMINET_H
-#define GN_IMPORT_MIMINET_MIMINET_H
+#pragma once
 
 #include "config/yaml.h"
 #include "import/map/map.h"
@@ -24,5 +23,3 @@ gn_translator gn_miminet_translate;
  */
 int gn_miminet_import(struct gn_map *map, const char *text, size_t n, char **ret,
 		      struct gn_diag_lines *errors);
-
-#endif

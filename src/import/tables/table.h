@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads latency tables (CSV, TSV, Markdown and similar text) that give the round-trip or one-way times
  * between sites, such as cities or data centers, as a matrix or as a list of pairs. */
-#ifndef GN_IMPORT_TABLES_TABLE_H
-#define GN_IMPORT_TABLES_TABLE_H
+#pragma once
 
 #include "import/map/map.h"
 
@@ -83,5 +82,3 @@ bool gn_has_markdown_table(const char *text, size_t n);
 bool gn_select_markdown_table(struct gn_table *t, struct gn_line_range *page);
 /* Remove emphasis, code marks, link targets, footnote marks and HTML tags from a Markdown cell, in place. */
 void gn_strip_markdown(char *text);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Collects the times that a latency table gives between pairs of sites, and turns them into links. */
-#ifndef GN_IMPORT_TABLES_TIMES_H
-#define GN_IMPORT_TABLES_TIMES_H
+#pragma once
 
 #include "import/tables/table.h"
 
@@ -34,5 +33,3 @@ void gn_times_add(struct gn_site_times *t, uint32_t from, uint32_t to, size_t ro
 /* Fill @times from the table, in one of its two layouts. Return: false if it is not a list of pairs. */
 bool gn_times_read_pairs(struct gn_site_times *times);
 void gn_times_read_matrix(struct gn_site_times *times);
-
-#endif

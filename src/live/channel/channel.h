@@ -7,8 +7,7 @@
  * Only gn_channel_drain() and gn_channel_wait() block. Input that is not a valid frame fails with
  * -EBADMSG.
  */
-#ifndef GN_LIVE_CHANNEL_CHANNEL_H
-#define GN_LIVE_CHANNEL_CHANNEL_H
+#pragma once
 
 #include "live/channel/channel_message.h"
 #include "live/channel/pack.h"
@@ -121,5 +120,3 @@ int gn_channel_send_fds(struct gn_channel *c, enum gn_message_type type, const s
 /* Store in @ret the file descriptors most recently received on the channel, which the caller then owns.
  * Entries for which none was received are -1. */
 void gn_channel_take_fds(struct gn_channel *c, int ret[GN_CHANNEL_FDS]);
-
-#endif

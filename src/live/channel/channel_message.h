@@ -7,8 +7,7 @@
  * "bytes". A session is one running command of `gossipnet exec`; every EXEC message starts with the
  * session number.
  */
-#ifndef GN_LIVE_CHANNEL_CHANNEL_MESSAGE_H
-#define GN_LIVE_CHANNEL_CHANNEL_MESSAGE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -156,5 +155,3 @@ struct gn_acted {
 	bool is_futile;	     /* it had no effect on any target */
 	uint32_t pending;    /* if its effect is not complete, the argument for GN_SETTLE_VERB; otherwise 0 */
 };
-
-#endif

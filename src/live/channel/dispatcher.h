@@ -6,8 +6,7 @@
  *
  * Sending never fails for the caller. A connection that breaks is lost, which gn_dispatcher_check() reports.
  */
-#ifndef GN_LIVE_CHANNEL_DISPATCHER_H
-#define GN_LIVE_CHANNEL_DISPATCHER_H
+#pragma once
 
 #include "live/channel/channel.h"
 #include "util/machine_clock.h"
@@ -99,5 +98,3 @@ int gn_dispatcher_check(struct gn_dispatcher *d, struct gn_err *err);
  * at once. A connection that does not reply within some seconds is lost. Return: as gn_dispatcher_check(). */
 int gn_dispatcher_wait(struct gn_dispatcher *d, bool (*is_awaited)(void *context, uint32_t i), void *context,
 		       struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Serialization of the payloads of control channel messages. Integers are little-endian. A string is a u32
  * length followed by its bytes, without a terminating NUL. */
-#ifndef GN_LIVE_CHANNEL_PACK_H
-#define GN_LIVE_CHANNEL_PACK_H
+#pragma once
 
 #include "util/util.h"
 
@@ -45,5 +44,3 @@ char *gn_unpack_string(struct gn_unpack *u);
  * gn_strings_free(); or NULL, with @u->bad set, if the payload is malformed. */
 char **gn_unpack_strings(struct gn_unpack *u);
 void gn_strings_free(char **list);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Judges the checks of addresses, subnets and VLANs, from the addresses that the nodes actually hold. */
-#ifndef GN_LIVE_CHECKS_ADDRESSES_H
-#define GN_LIVE_CHECKS_ADDRESSES_H
+#pragma once
 
 #include "live/net/network.h"
 #include "topo/addresses.h"
@@ -22,5 +21,3 @@ int gn_held_addresses_read(const struct gn_topology *t, const struct gn_network 
 /* Return whether the check @c holds, and otherwise set @why. @held has the addresses by node. */
 bool gn_check_addressing(const struct gn_topology *t, const struct gn_check *c,
 			 const struct gn_held_addresses *held, struct gn_err *why);
-
-#endif

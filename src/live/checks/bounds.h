@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Evaluates the checks that follow from the rows of a finished run.db, such as a bound on the longest outage
  * or a claim `eventually`. */
-#ifndef GN_LIVE_CHECKS_BOUNDS_H
-#define GN_LIVE_CHECKS_BOUNDS_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -16,5 +15,3 @@ int gn_checks_evaluate_bounds(const struct gn_topology *t, sqlite3 *db, struct g
  * tables. @why is empty if the check passes. The caller must consider whether the run itself failed. */
 int gn_check_judge_record(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
 			  enum gn_check_outcome *ret, struct gn_err *why, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Evaluates the `checks:` that concern the network, such as whether one node can ping another. They are
  * evaluated at the end of a live run, with any faults that are still in effect. */
-#ifndef GN_LIVE_CHECKS_CHECKS_H
-#define GN_LIVE_CHECKS_CHECKS_H
+#pragma once
 
 #include "live/checks/probes.h"
 #include "store/judgment.h"
@@ -10,5 +9,3 @@
 /* Write the results to the table `grade`, either all or none. Return: 0; -EINTR if o->cancel canceled the
  * evaluation; or another negative errno. */
 int gn_checks_evaluate(const struct gn_checks_options *o, struct gn_store *store, struct gn_err *err);
-
-#endif

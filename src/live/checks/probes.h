@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Probes the network for the checks: sends pings from the nodes, and reads their addresses. That needs a
  * node's own machine, so the coordinator of a distributed run asks its agents. */
-#ifndef GN_LIVE_CHECKS_PROBES_H
-#define GN_LIVE_CHECKS_PROBES_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "live/checks/addresses.h"
@@ -43,5 +42,3 @@ struct gn_check_request {
  */
 int gn_check_request_answer(const struct gn_checks_options *o, struct gn_check_request *request,
 			    struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reconstructs the path of a ping through the network from the packets captured on the links. A marker in the
  * ICMP payload identifies the ping's packets, even behind NAT and inside tunnels. */
-#ifndef GN_LIVE_CHECKS_TRAIL_H
-#define GN_LIVE_CHECKS_TRAIL_H
+#pragma once
 
 #include "live/shaper/tap.h"
 #include "topo/topology.h"
@@ -54,5 +53,3 @@ void gn_trails_add(const struct gn_topology *t, struct gn_trail *trails, uint32_
 
 /* Store in @p what its @trail shows. */
 void gn_trail_summarize(const struct gn_trail *trail, struct gn_ping *p);
-
-#endif

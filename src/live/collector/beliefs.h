@@ -5,8 +5,7 @@
  * after another. The log therefore keeps all changes, and at the end of the run sorts them by time and
  * compares them with the true state of the members.
  */
-#ifndef GN_LIVE_COLLECTOR_BELIEFS_H
-#define GN_LIVE_COLLECTOR_BELIEFS_H
+#pragma once
 
 #include "store/membership/presence.h"
 
@@ -47,5 +46,3 @@ int gn_belief_log_replay(struct gn_belief_log *o, gn_time until, struct gn_belie
 /* At the end of the run, write to the result database how long the members took to detect each failure,
  * and when they wrongly suspected a live member. */
 int gn_belief_log_write(struct gn_belief_log *o, struct gn_err *err);
-
-#endif

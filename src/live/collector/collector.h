@@ -3,8 +3,7 @@
  * The collector of a live run. It is the only reader of the nodes' shared-memory ring buffers: it validates
  * their records, writes them to run.db, and tracks which nodes have received each event.
  */
-#ifndef GN_LIVE_COLLECTOR_COLLECTOR_H
-#define GN_LIVE_COLLECTOR_COLLECTOR_H
+#pragma once
 
 #include "live/collector/beliefs.h"
 #include "live/collector/notices.h"
@@ -149,5 +148,3 @@ bool gn_collector_has_restarted(struct gn_collector *c, uint32_t node, int64_t s
 
 /* Return the crashes of the program of @node if the last one was at @since or later, and otherwise NULL. */
 const struct gn_crashes *gn_collector_crashes(struct gn_collector *c, uint32_t node, int64_t since);
-
-#endif

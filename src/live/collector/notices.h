@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What the program supervisors noticed about events apart from arrivals: the tables `mention` and
  * `publication` of run.db. */
-#ifndef GN_LIVE_COLLECTOR_NOTICES_H
-#define GN_LIVE_COLLECTOR_NOTICES_H
+#pragma once
 
 #include "live/node/shared.h"
 #include "store/store.h"
@@ -31,5 +30,3 @@ void gn_notices_arrival(struct gn_notices *n, uint32_t member, const struct gn_a
 
 /* Write both tables at the end of the run. */
 void gn_notices_write(const struct gn_notices *n, struct gn_store *store);
-
-#endif

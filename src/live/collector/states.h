@@ -4,8 +4,7 @@
  * values; this module adds what only the main process knows, namely that a node was killed or paused, and
  * writes each change to the table `state`. All functions accept NULL, as in an agent.
  */
-#ifndef GN_LIVE_COLLECTOR_STATES_H
-#define GN_LIVE_COLLECTOR_STATES_H
+#pragma once
 
 #include "util/err.h"
 
@@ -35,5 +34,3 @@ bool gn_live_states_has(const struct gn_live_states *s, uint32_t node, const cha
 /* Call @warn for each state that never had a value in any node of its group. */
 void gn_live_states_warn(const struct gn_live_states *s, void (*warn)(void *context, const char *text),
 			 void *context);
-
-#endif

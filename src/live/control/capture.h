@@ -3,8 +3,7 @@
  * The reader of `gossipnet capture`. The command asks the run for a tap (a capture point on links), and then
  * starts this reader inside a node, where it writes the packets of the tap to standard output.
  */
-#ifndef GN_LIVE_CONTROL_CAPTURE_H
-#define GN_LIVE_CONTROL_CAPTURE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -27,5 +26,3 @@
  * Return: 0 or a negative errno.
  */
 int gn_capture_manual(char **args, int run, bool quiet, struct gn_err *err);
-
-#endif

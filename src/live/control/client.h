@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Helpers for the clients of a run's control socket: find the run, connect to it, and read its replies. */
-#ifndef GN_LIVE_CONTROL_CLIENT_H
-#define GN_LIVE_CONTROL_CLIENT_H
+#pragma once
 
 #include <limits.h>
 
@@ -62,5 +61,3 @@ int gn_control_parse_error(struct gn_unpack *u, struct gn_err *err);
 /* Relay the streams of the command that was just requested over the borrowed @channel, until it exits. If it
  * has a @terminal, the local one is in raw mode meanwhile. Return: as gn_exec(). */
 int gn_exec_relay(struct gn_channel *channel, bool terminal, struct gn_err *err);
-
-#endif

@@ -12,8 +12,7 @@
  *
  * The processes of a test command are accepted too, even under sudo or from inside a node.
  */
-#ifndef GN_LIVE_CONTROL_CONTROL_H
-#define GN_LIVE_CONTROL_CONTROL_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -95,5 +94,3 @@ void gn_control_set_channel(struct gn_control_server *s, struct gn_channel *chan
 /* Forward the message @m from the guest kernel or an agent to the control socket client that it is meant for.
  * Return: false if messages of this type are not meant for clients. */
 bool gn_control_message(struct gn_control_server *s, const struct gn_channel_message *m);
-
-#endif

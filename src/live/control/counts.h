@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Queries the current per-node counters of a running network over its control socket. */
-#ifndef GN_LIVE_CONTROL_COUNTS_H
-#define GN_LIVE_CONTROL_COUNTS_H
+#pragma once
 
 #include "live/channel/channel.h"
 
@@ -29,5 +28,3 @@ void gn_counts_done(struct gn_counts *c);
 
 /* Return the index of the counter named @key in c->keys, or c->n_keys if there is no such counter. */
 size_t gn_counts_key(const struct gn_counts *c, const char *key);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Converts the command-line arguments of `gossipnet fault`, `set` and `publish` into YAML text for the
  * running network. The text has the form of an entry in a topology's fault schedule, but without a time. */
-#ifndef GN_LIVE_CONTROL_ENTRY_H
-#define GN_LIVE_CONTROL_ENTRY_H
+#pragma once
 
 #include "util/err.h"
 
@@ -54,5 +53,3 @@ void gn_entry_print_verbs(FILE *f);
 /* Print the candidates for shell completion: the verbs if @verb is NULL, and otherwise the keywords that can
  * follow @verb. */
 void gn_entry_print_words(FILE *f, const char *verb);
-
-#endif

@@ -7,8 +7,7 @@
  * waits for the run to end, for whatever reason, and then terminates everything that is still inside the
  * node, including background processes of the command.
  */
-#ifndef GN_LIVE_CONTROL_EXEC_LOCAL_H
-#define GN_LIVE_CONTROL_EXEC_LOCAL_H
+#pragma once
 
 #include "live/node/enter.h"
 
@@ -27,5 +26,3 @@ int gn_exec_local(const struct gn_exec_local *x, struct gn_err *err);
 
 /* Send SIGHUP to all processes in the network namespace @netns, and kill those that do not exit soon. */
 void gn_exec_clear_node(int netns);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The far side of `gossipnet exec` in the guest kernel or in an agent: it runs commands inside nodes, and
  * relays their standard streams over the channel to the process that has the control socket. */
-#ifndef GN_LIVE_CONTROL_EXEC_SERVER_H
-#define GN_LIVE_CONTROL_EXEC_SERVER_H
+#pragma once
 
 #include "live/channel/channel.h"
 
@@ -41,5 +40,3 @@ void gn_exec_server_handle(struct gn_exec_server *x);
 /* Handle the message @m from the channel if it belongs to `gossipnet exec`. Return: false if it is of another
  * type. */
 bool gn_exec_server_message(struct gn_exec_server *x, const struct gn_channel_message *m);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* `gossipnet probe`: measures delay, loss, reordering and rate between two nodes of a running network with
  * UDP test datagrams. */
-#ifndef GN_LIVE_CONTROL_PATH_PROBE_H
-#define GN_LIVE_CONTROL_PATH_PROBE_H
+#pragma once
 
 #include "live/node/probe/probe.h"
 
@@ -38,5 +37,3 @@ int gn_probe_end(int n, char **args, const struct gn_machine_clock *clock, struc
 /* With this name in place of gossipnet's path, the exec server calls gn_probe_end() in a child process.
  * Unlike a new program, that child can follow the current estimate of the agent's clock. */
 #define GN_PROBE_BUILT_IN ""
-
-#endif

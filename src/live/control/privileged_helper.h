@@ -4,8 +4,7 @@
  * by root accept only root. A process that drops root privileges early starts this helper first, so that
  * it can still reach networks that start later. The helper does nothing else with its privileges.
  */
-#ifndef GN_LIVE_CONTROL_PRIVILEGED_HELPER_H
-#define GN_LIVE_CONTROL_PRIVILEGED_HELPER_H
+#pragma once
 
 #include "util/err.h"
 
@@ -17,5 +16,3 @@ bool gn_privileged_helper_running(void);
 /* Connect to the abstract Unix socket @name, through the privileged helper process if one is running.
  * Return: the connected socket or a negative errno. */
 int gn_privileged_helper_connect(const char *name);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The client API for running networks: list them, run commands in their nodes, and inject faults. It uses
  * the control socket described in live/control/control.h. */
-#ifndef GN_LIVE_CONTROL_RUNNING_H
-#define GN_LIVE_CONTROL_RUNNING_H
+#pragma once
 
 #include "live/channel/channel.h"
 
@@ -70,5 +69,3 @@ int gn_act_entry(const char *run, const char *entry, struct gn_acted *ret, struc
 /* Make a running network execute the schedule entry @entry (YAML text), using the existing connection @c
  * from gn_running_connect(). Return: the same as gn_act(), or -EINPROGRESS if the run has not started. */
 int gn_act_over(struct gn_channel *c, const char *entry, struct gn_acted *ret, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * changes its namespaces, limits and priority. The guard adopts the command's orphans, and kills all of its
  * descendants when the command or the run's process has exited.
  */
-#ifndef GN_LIVE_CONTROL_TEST_COMMAND_H
-#define GN_LIVE_CONTROL_TEST_COMMAND_H
+#pragma once
 
 #include "live/node/enter.h"
 #include "util/signals.h"
@@ -45,5 +44,3 @@ bool gn_test_command_interrupt(struct gn_test_command *c, const struct gn_signal
 
 /* Terminate the command if it still runs, because the run is ending. */
 void gn_test_command_stop(struct gn_test_command *c);
-
-#endif

@@ -5,8 +5,7 @@
  * the loop device's backing file through FUSE, and so can also delay and fail writes without the device
  * mapper.
  */
-#ifndef GN_LIVE_DISKS_DEVICE_H
-#define GN_LIVE_DISKS_DEVICE_H
+#pragma once
 
 #include "live/disks/file_systems.h"
 #include "live/node/faults/intercept/settings.h"
@@ -50,5 +49,3 @@ int gn_device_mount(const struct gn_device *d, const char *path, gid_t untrusted
 
 /* After a power loss, stop and unmount the file system at @path. */
 void gn_device_unmount(const char *path);
-
-#endif

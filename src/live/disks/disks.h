@@ -7,8 +7,7 @@
  *
  * A real disk is the oracle for the model of power losses in live/node/faults/disk.
  */
-#ifndef GN_LIVE_DISKS_DISKS_H
-#define GN_LIVE_DISKS_DISKS_H
+#pragma once
 
 #include "live/disks/device.h"
 #include "live/net/network.h"
@@ -54,5 +53,3 @@ void gn_disks_end_faults(const struct gn_disks *d);
 /* Copy the files to the result, unless that has been done. */
 int gn_disks_save(struct gn_disks *d, struct gn_err *err);
 void gn_disks_free(struct gn_disks *d);
-
-#endif

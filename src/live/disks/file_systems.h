@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What gossipnet knows about the file systems of real disks: how to create them, and where their metadata is.
  */
-#ifndef GN_LIVE_DISKS_FILE_SYSTEMS_H
-#define GN_LIVE_DISKS_FILE_SYSTEMS_H
+#pragma once
 
 #include "config/enums.h"
 #include "util/err.h"
@@ -28,5 +27,3 @@ int gn_file_system_create(int image, struct gn_disk_layout *layout, struct gn_er
 
 /* Return whether the block of @size bytes for the position @offset belongs to the file system itself. */
 bool gn_is_metadata(const struct gn_disk_layout *layout, uint64_t offset, const char *block, size_t size);
-
-#endif

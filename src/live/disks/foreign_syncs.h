@@ -6,8 +6,7 @@
  * A loop device without a file system always has one dirty page. Its device holds the write of that page for
  * a moment, during which the callers of sync(2) can be found.
  */
-#ifndef GN_LIVE_DISKS_FOREIGN_SYNCS_H
-#define GN_LIVE_DISKS_FOREIGN_SYNCS_H
+#pragma once
 
 #include "live/disks/device.h"
 
@@ -23,5 +22,3 @@ void gn_sync_detector_stop(struct gn_sync_detector *d);
 /* Call this once per tick. Return: the number of threads in @ret, which are calling sync(2). */
 enum { GN_SYNC_CALLERS_MAX = 256 };
 size_t gn_sync_detector_poll(const struct gn_sync_detector *d, pid_t ret[GN_SYNC_CALLERS_MAX]);
-
-#endif

@@ -4,8 +4,7 @@
  * `clock`. Earlier estimates are kept, so a time is converted in the same way whenever it is reported. No
  * clock is set, so an agent needs no privilege for that; the error bound of the estimates enters the verdict.
  */
-#ifndef GN_LIVE_DISTRIBUTED_CLOCKS_H
-#define GN_LIVE_DISTRIBUTED_CLOCKS_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "store/store.h"
@@ -34,5 +33,3 @@ void gn_agent_clocks_poll(struct gn_agent_clocks *c, bool is_forced, struct gn_s
 /* Convert the time @t of @machine. The result lies on the same side of the start as @t, and the error of the
  * conversion never moves it into the future. */
 gn_time gn_agent_clocks_convert(const struct gn_agent_clocks *c, uint32_t machine, gn_time t);
-
-#endif

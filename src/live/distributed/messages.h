@@ -5,8 +5,7 @@
  * GN_MESSAGE_START has the start time, and GN_MESSAGE_THROTTLED the index of a process. GN_MESSAGE_FAILURE,
  * which aborts the run, is like GN_MESSAGE_LOG.
  */
-#ifndef GN_LIVE_DISTRIBUTED_MESSAGES_H
-#define GN_LIVE_DISTRIBUTED_MESSAGES_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 
@@ -38,5 +37,3 @@ struct gn_summary_message {
 	bool settled;	      /* as in struct emulation */
 	struct gn_err reason; /* of the failure */
 };
-
-#endif

@@ -4,8 +4,7 @@
  * that copy current. The mirror updates an ordinary struct gn_nodes, with all times converted, so that the
  * code which reads the processes, counters and ring buffers of a local run also serves a distributed one.
  */
-#ifndef GN_LIVE_DISTRIBUTED_MIRROR_H
-#define GN_LIVE_DISTRIBUTED_MIRROR_H
+#pragma once
 
 #include "live/collector/collector.h"
 #include "live/distributed/clocks.h"
@@ -50,5 +49,3 @@ int gn_mirror_records(const struct gn_mirror *m, uint32_t machine, const struct 
 
 /* Have all agents report their counters, and wait for them. */
 void gn_mirror_refresh_counters(struct gn_dispatcher *agents);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Copies the files of an agent's nodes into the coordinator's result directory: the output while it grows,
  * and everything else at the end. */
-#ifndef GN_LIVE_DISTRIBUTED_NODE_FILES_H
-#define GN_LIVE_DISTRIBUTED_NODE_FILES_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -18,5 +17,3 @@ int gn_node_files_send_all(struct gn_dispatcher *coordinator, const char *dir, s
 
 /* Write the piece of a file in the GN_MESSAGE_NODE_FILE @m below the result directory @dir. */
 int gn_node_files_receive(const char *dir, const struct gn_channel_message *m, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Judges the real paths between the machines of a distributed run, and fills the table `tunnel`. */
-#ifndef GN_LIVE_DISTRIBUTED_PATHS_H
-#define GN_LIVE_DISTRIBUTED_PATHS_H
+#pragma once
 
 #include "live/channel/channel.h"
 #include "live/fidelity/verdict.h"
@@ -38,5 +37,3 @@ void gn_machine_paths_measure(struct gn_machine_paths *p, struct gn_measures *me
 
 /* Write the table `tunnel`, and the numbers of rejected datagrams in `machine_stat`. */
 void gn_machine_paths_write(const struct gn_machine_paths *p, struct gn_store *store);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The shaper of the coordinator's network. It shapes nothing, because the agents execute the faults, but it
  * adds up the counters of their shapers and merges their packet captures. */
-#ifndef GN_LIVE_DISTRIBUTED_REMOTE_SHAPER_H
-#define GN_LIVE_DISTRIBUTED_REMOTE_SHAPER_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "live/shaper/shaper.h"
@@ -12,5 +11,3 @@ struct gn_shaper *gn_remote_shaper_new(const struct gn_topology *t, struct gn_di
 
 /* In an agent, answer a GN_MESSAGE_LINK_COUNTERS with the counters of the local shaper @s. */
 int gn_remote_shaper_answer(struct gn_shaper *s, struct gn_dispatcher *coordinator, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Carries an agent's results to the coordinator's run.db: its rows, such as requests and resource samples,
  * and its fidelity measures. The worst machine determines the verdict. */
-#ifndef GN_LIVE_DISTRIBUTED_ROWS_H
-#define GN_LIVE_DISTRIBUTED_ROWS_H
+#pragma once
 
 #include "live/channel/pack.h"
 #include "live/distributed/clocks.h"
@@ -39,5 +38,3 @@ void gn_measures_pack(const struct gn_measures *measures, struct gn_pack *p);
  * worse replace the ones in @worst, with their texts in @texts. */
 int gn_measures_merge(struct gn_measures *worst, struct gn_unpack *u, const struct gn_topology *t,
 		      uint32_t machine, struct gn_arena *texts, struct gn_store *store);
-
-#endif

@@ -7,8 +7,7 @@
  * enter it in the order of their times, with times and packet numbers of the coordinator. Both records of a
  * packet on a link come from one agent.
  */
-#ifndef GN_LIVE_DISTRIBUTED_TAPS_H
-#define GN_LIVE_DISTRIBUTED_TAPS_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "live/net/network.h"
@@ -53,5 +52,3 @@ struct gn_merged_taps {
  * have built their networks. */
 int gn_merged_taps_open(struct gn_merged_taps *all, const struct gn_tap_options *o, bool waits,
 			struct gn_tap **ret, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Checks that this machine has enough file descriptors, processes, namespaces and memory for a live run,
  * and raises the limits that are too low. */
-#ifndef GN_LIVE_ENVIRONMENT_CAPACITY_H
-#define GN_LIVE_ENVIRONMENT_CAPACITY_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/environment.h"
@@ -34,5 +33,3 @@ int gn_capacity_check_limits(const struct gn_topology *t, const struct gn_enviro
  * these limits, so a limit that cannot be raised causes only a warning.
  */
 void gn_capacity_reserve_neighbors(const struct gn_topology *t, const struct gn_environment *environment);
-
-#endif

@@ -5,8 +5,7 @@
  * a kernel that has it. Otherwise, and for keys that netem lacks, the userspace shaper takes its place. The
  * User-Mode Linux guest is the last resort, as for a device that only a kernel provides.
  */
-#ifndef GN_LIVE_ENVIRONMENT_ENVIRONMENT_H
-#define GN_LIVE_ENVIRONMENT_ENVIRONMENT_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/environment.h"
@@ -31,5 +30,3 @@ int gn_environment_choose(const struct gn_topology *t, const char *kernel, const
 
 /* Like gn_network_probe(), but inside a user namespace if a run of this process would need one. */
 int gn_environment_probe(const struct gn_kernel_feature *f, struct gn_err *err);
-
-#endif

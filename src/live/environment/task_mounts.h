@@ -5,8 +5,7 @@
  * has no setting that changes this. Nodes need their sysctls and limits, and the kernel refuses a container
  * its own /proc and /sys unless unmasked ones exist.
  */
-#ifndef GN_LIVE_ENVIRONMENT_TASK_MOUNTS_H
-#define GN_LIVE_ENVIRONMENT_TASK_MOUNTS_H
+#pragma once
 
 #include "util/err.h"
 
@@ -18,5 +17,3 @@
 /* If GN_REMOUNT_VARIABLE is 1, enter a new mount namespace with a new /proc and /sys, in which the task's own
  * cgroups are writable. Call this function before creating any thread or child. */
 int gn_task_remount(struct gn_err *err);
-
-#endif

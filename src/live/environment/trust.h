@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides whether a topology file, which may come from an untrusted source, needs --trust. */
-#ifndef GN_LIVE_ENVIRONMENT_TRUST_H
-#define GN_LIVE_ENVIRONMENT_TRUST_H
+#pragma once
 
 #include "topo/topology.h"
 
 /* Reject a topology that requires --trust, because it names a user of this machine or gives a container
  * access to the machine. Return: 0 or -EINVAL. */
 int gn_live_check_trust(const struct gn_topology *t, struct gn_err *err);
-
-#endif

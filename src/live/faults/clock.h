@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the fault `clock`: sums a node's active steps and drifts, and publishes them in the settings that
  * live/node/faults/clock applies. */
-#ifndef GN_LIVE_FAULTS_CLOCK_H
-#define GN_LIVE_FAULTS_CLOCK_H
+#pragma once
 
 #include "live/faults/injector.h"
 
@@ -20,5 +19,3 @@ void gn_faults_change_clock(struct gn_live_faults *c, const struct gn_action *a,
 /* At the end of the run, record what the drifts have missed. */
 void gn_faults_end_clocks(struct gn_live_faults *c);
 void gn_faults_clocks_done(struct gn_live_faults *c);
-
-#endif

@@ -4,8 +4,7 @@
  * schedules the entries that wait for it to finish, and records the results in the database table
  * `command`.
  */
-#ifndef GN_LIVE_FAULTS_COMMANDS_H
-#define GN_LIVE_FAULTS_COMMANDS_H
+#pragma once
 
 #include "live/faults/faults.h"
 
@@ -38,5 +37,3 @@ bool gn_live_commands_are_done(const struct gn_live_commands *c);
  * database table `command` has one row for each scheduled command and each node that the command targets. */
 int gn_live_commands_end(struct gn_live_commands *c, gn_time ended, const struct gn_cancel_check *cancel,
 			 struct gn_err *err);
-
-#endif

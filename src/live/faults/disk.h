@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the fault `disk`: turns a node's active delays and errors into the rules that
  * live/node/faults/disk or the device of a real disk applies, and records their effects. */
-#ifndef GN_LIVE_FAULTS_DISK_H
-#define GN_LIVE_FAULTS_DISK_H
+#pragma once
 
 #include "live/faults/injector.h"
 
@@ -14,5 +13,3 @@ void gn_faults_change_disk(struct gn_live_faults *c, const struct gn_action *a, 
 /* At the end of the run, record what the faults that are still active have done. */
 void gn_faults_end_disks(struct gn_live_faults *c);
 void gn_faults_disks_done(struct gn_live_faults *c);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Fault injection in a live run: executes the scheduled and manual actions on links and nodes, and records
  * them in table `action`. */
-#ifndef GN_LIVE_FAULTS_FAULTS_H
-#define GN_LIVE_FAULTS_FAULTS_H
+#pragma once
 
 #include "live/channel/channel_message.h"
 #include "live/collector/collector.h"
@@ -146,5 +145,3 @@ gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c);
  */
 int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
 			  struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The faults that damage a node's files: a power loss with `lose`, `flip-bit` and `truncate`. */
-#ifndef GN_LIVE_FAULTS_FILES_H
-#define GN_LIVE_FAULTS_FILES_H
+#pragma once
 
 #include "live/faults/injector.h"
 
@@ -27,5 +26,3 @@ void gn_faults_keep_files(const struct gn_live_faults *c, uint32_t node);
 
 /* Kill the rollbacks that are still running. */
 void gn_faults_files_done(struct gn_live_faults *c);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The state of the fault injector, and the functions that the files of this directory share. */
-#ifndef GN_LIVE_FAULTS_INJECTOR_H
-#define GN_LIVE_FAULTS_INJECTOR_H
+#pragma once
 
 #include "live/faults/faults.h"
 #include "live/shaper/shaper.h"
@@ -266,5 +265,3 @@ void gn_rolls_abandon(struct gn_live_faults *c, struct gn_roll *roll);
 
 /* Give the nodes their original programs back. */
 void gn_rolls_done(struct gn_live_faults *c);
-
-#endif

@@ -11,8 +11,7 @@
  *
  * All times in messages are in ns after the start of the run, on the coordinator's clock, unless noted.
  */
-#ifndef GN_LIVE_FAULTS_ORDERS_H
-#define GN_LIVE_FAULTS_ORDERS_H
+#pragma once
 
 #include "live/faults/injector.h"
 
@@ -110,5 +109,3 @@ int gn_order_runner_due(struct gn_live_faults *c, struct gn_err *err);
 /* Make the coordinator call gn_faults_record_restart() between the old and the new records of @node. */
 void gn_order_runner_report_restart(struct gn_live_faults *c, uint32_t node, gn_time at,
 				    const struct action_result *row);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The faults that only a program can have: signals, wiped data, and crashes that the schedule expects. */
-#ifndef GN_LIVE_FAULTS_PROGRAMS_H
-#define GN_LIVE_FAULTS_PROGRAMS_H
+#pragma once
 
 #include "live/faults/faults.h"
 #include "store/gaps.h"
@@ -47,5 +46,3 @@ int gn_faults_check_crashed(struct gn_live_faults *c, uint32_t node, struct gn_e
 /* Record a gap of this @kind if the wipe or the power loss @a spares a file that @node has written. */
 void gn_faults_examine_spared(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
 			      enum gn_gap_kind kind);
-
-#endif

@@ -6,8 +6,7 @@
  * coordinator numbers each event, and sends it to all agents. The origin may publish the event only when all
  * of them have confirmed it, because a datagram that carries it can be faster than a control message.
  */
-#ifndef GN_LIVE_FAULTS_PUBLISH_H
-#define GN_LIVE_FAULTS_PUBLISH_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "live/collector/collector.h"
@@ -40,5 +39,3 @@ int gn_publish_manual(const struct gn_nodes *n, const struct gn_network *net, st
  * request is lost if it arrives before the node's process has started, or if the socket buffer is full. */
 void gn_publish_retry(const struct gn_nodes *n, const struct gn_network *net, struct gn_event_relay *relay,
 		      const struct gn_collector *c);
-
-#endif

@@ -5,8 +5,7 @@
  * the competing processes, and in the guest, which has a single CPU however many the host has. An overload
  * also shows in the kernel's drop counters, which are read here too.
  */
-#ifndef GN_LIVE_FIDELITY_CPU_LOAD_H
-#define GN_LIVE_FIDELITY_CPU_LOAD_H
+#pragma once
 
 #include <sched.h>
 
@@ -65,5 +64,3 @@ struct gn_kernel_drops {
 	uint64_t neighbours; /* neighbor table overflows (net.ipv4.neigh.default.gc_thresh3) */
 };
 struct gn_kernel_drops gn_kernel_drops(void);
-
-#endif

@@ -6,8 +6,7 @@
  * the traffic, for example because of a rate limit, only its minimum delay is checked. The same holds for
  * stream messages.
  */
-#ifndef GN_LIVE_FIDELITY_DELAYS_H
-#define GN_LIVE_FIDELITY_DELAYS_H
+#pragma once
 
 #include "link/pair_rules.h"
 #include "live/fidelity/verdict.h"
@@ -58,5 +57,3 @@ void gn_delays_change_pair(struct gn_delays *d, const struct gn_pair_rule *rule,
 
 /* Compare the sampled datagram delays with the configured link delays, and store the errors in @measures. */
 void gn_delays_compare(const struct gn_delays *d, struct gn_measures *measures);
-
-#endif

@@ -4,8 +4,7 @@
  * loss, and detects loss outside the links. The data comes from the counters of all netem qdiscs at the
  * end of a run.
  */
-#ifndef GN_LIVE_FIDELITY_LOSSES_H
-#define GN_LIVE_FIDELITY_LOSSES_H
+#pragma once
 
 #include "live/fidelity/verdict.h"
 #include "live/net/network.h"
@@ -43,5 +42,3 @@ void gn_losses_explain(struct gn_losses *l, double sent, double missing, struct 
 
 /* Write the link counters to table `link_stat`. */
 void gn_losses_write(const struct gn_losses *l, struct gn_store *store);
-
-#endif

@@ -4,8 +4,7 @@
  * the fidelity verdict, which states whether the emulation was accurate enough to trust. The verdict also
  * covers how long programs waited for a CPU, and whether the userspace shaper kept up.
  */
-#ifndef GN_LIVE_FIDELITY_MONITOR_H
-#define GN_LIVE_FIDELITY_MONITOR_H
+#pragma once
 
 #include "live/fidelity/cpu_load.h"
 #include "live/fidelity/program_wait.h"
@@ -46,5 +45,3 @@ void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *m
 
 /* Judge @measures. Write them to the table `fidelity`, and the verdict and its reason to `meta`. */
 void gn_fidelity_write(const struct gn_measures *measures, struct gn_store *store, struct gn_judgement *ret);
-
-#endif

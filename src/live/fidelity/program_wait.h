@@ -4,8 +4,7 @@
  * kernel keeps this time per thread and discards it when the thread exits, so the threads are sampled
  * throughout the run. The measurement runs on the kernel that schedules the programs, which may be the guest.
  */
-#ifndef GN_LIVE_FIDELITY_PROGRAM_WAIT_H
-#define GN_LIVE_FIDELITY_PROGRAM_WAIT_H
+#pragma once
 
 #include "live/fidelity/threads.h"
 #include "live/process/processes.h"
@@ -40,5 +39,3 @@ void gn_program_waits_poll(struct gn_program_waits *w, bool in_guest);
 const struct gn_program_wait *gn_program_waits_end(struct gn_program_waits *w);
 
 void gn_program_waits_done(struct gn_program_waits *w);
-
-#endif

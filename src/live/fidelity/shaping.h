@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* One numbering for everything that a live run shapes: first the link directions (2 * link + sending end),
  * and then, in a topology with a hidden switch, the paths between its hosts. */
-#ifndef GN_LIVE_FIDELITY_SHAPING_H
-#define GN_LIVE_FIDELITY_SHAPING_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -22,5 +21,3 @@ static inline struct gn_shape gn_shaping_at(const struct gn_topology *t, uint32_
 {
 	return i < 2 * t->n_links ? t->links[i / 2].shape[i % 2] : gn_pair_shape_at(t, i - 2 * t->n_links);
 }
-
-#endif

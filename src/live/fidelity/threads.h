@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the scheduler's statistics of a tree of processes and their threads from /proc. */
-#ifndef GN_LIVE_FIDELITY_THREADS_H
-#define GN_LIVE_FIDELITY_THREADS_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -60,5 +59,3 @@ bool gn_process_usage(pid_t pid, const _Atomic uint64_t *reaped_cpu, struct gn_p
 
 /* Return whether /proc shows what gn_process_usage() needs, judging by the live process @pid. */
 bool gn_process_usage_works(pid_t pid);
-
-#endif

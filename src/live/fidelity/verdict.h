@@ -7,8 +7,7 @@
  * A possible cause of wrong results, such as a machine without an idle CPU, makes a run suspect. Only an
  * observed effect, such as late timers or lost records, can make it invalid.
  */
-#ifndef GN_LIVE_FIDELITY_VERDICT_H
-#define GN_LIVE_FIDELITY_VERDICT_H
+#pragma once
 
 #include "util/time.h"
 #include "util/util.h"
@@ -105,5 +104,3 @@ void gn_fidelity_judge(const struct gn_measures *measures, struct gn_judgement *
 
 /* Return whether the run is invalid for a reason that may have changed what its programs did. */
 bool gn_verdict_has_disturbed_programs(const struct gn_judgement *verdict);
-
-#endif

@@ -15,8 +15,7 @@
  * In a distributed run, the plan lists the bridges of all machines, so that their indexes and MAC addresses,
  * and with them the spanning trees, are those of a local run. It has only the local ports and entries.
  */
-#ifndef GN_LIVE_NET_BRIDGES_H
-#define GN_LIVE_NET_BRIDGES_H
+#pragma once
 
 #include <linux/if_ether.h>
 #include <net/if.h>
@@ -97,5 +96,3 @@ void gn_trunk_ifname(const struct gn_bridge *b, int end, char name[IFNAMSIZ]);
 /* Format the name of an ifb device that limits the combined rate of the links of the switch @node:
  * shared<node>u for traffic to the switch, and shared<node>d for traffic from it. */
 void gn_shared_ifname(uint32_t node, enum gn_shared_dir way, char name[IFNAMSIZ]);
-
-#endif

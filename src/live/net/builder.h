@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The state and the phases of gn_network_build(), which creates the kernel objects of an emulated network.
  * build.c runs the phases; the build_*.c files and wait.c implement them. */
-#ifndef GN_LIVE_NET_BUILDER_H
-#define GN_LIVE_NET_BUILDER_H
+#pragma once
 
 #include "live/net/bridges.h"
 #include "live/net/namespace_pool.h"
@@ -130,5 +129,3 @@ int gn_build_queue_link(struct builder *b, uint32_t link, int near, struct gn_er
  * down, because later each change would cost an RCU grace period. */
 int gn_build_queue_end(struct builder *b, uint32_t link, int end, struct gn_err *err);
 void gn_build_queue_hooks(struct builder *b, uint32_t link, int end);
-
-#endif

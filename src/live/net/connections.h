@@ -3,8 +3,7 @@
  * Ends the TCP connections of a node from outside, either with a reset or without a trace. Listening sockets
  * and the nodes of other machines are not affected.
  */
-#ifndef GN_LIVE_NET_CONNECTIONS_H
-#define GN_LIVE_NET_CONNECTIONS_H
+#pragma once
 
 #include "live/net/network.h"
 
@@ -32,5 +31,3 @@ int gn_connections_reset(const struct gn_network *net, uint32_t node,
  * down, and its processes should not run.
  */
 int gn_connections_forget(const struct gn_network *net, uint32_t node, bool time_wait, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * can be observed without entering them. With the userspace shaper, all far ends are in the wire namespace.
  * With netem, they are in the namespace of the switches, or in that of a directly connected node.
  */
-#ifndef GN_LIVE_NET_FAR_ENDS_H
-#define GN_LIVE_NET_FAR_ENDS_H
+#pragma once
 
 #include "live/net/network.h"
 
@@ -30,5 +29,3 @@ static inline uint32_t gn_far_end_direction(const struct gn_far_ends *f, uint32_
 
 	return direction < f->n_directions && f->netns_of[direction] == netns ? direction : GN_NONE;
 }
-
-#endif

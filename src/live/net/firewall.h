@@ -3,8 +3,7 @@
  * first, because the guest kernel has nf_tables only for bridges. Its nftables variant is the alternative:
  * the kernel loads those modules on demand, even for an ordinary user, whereas ip_tables and ip6_tables take
  * modprobe. */
-#ifndef GN_LIVE_NET_FIREWALL_H
-#define GN_LIVE_NET_FIREWALL_H
+#pragma once
 
 #include "topo/ethernet.h"
 
@@ -23,5 +22,3 @@ int gn_firewall_probe(bool ipv6, struct gn_err *err);
 
 /* Load the iptables rules of @node, if it has any. Its interfaces need not exist yet. */
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err);
-
-#endif

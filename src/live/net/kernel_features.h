@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The kernel feature tests that the network builder needs. network.h declares the public ones. */
-#ifndef GN_LIVE_NET_KERNEL_FEATURES_H
-#define GN_LIVE_NET_KERNEL_FEATURES_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -16,5 +15,3 @@ int gn_network_probe_ebpf(struct gn_err *err);
  * Some kernels let no rule change a frame in a user namespace. The userspace shaper then does the rule's job.
  */
 bool gn_network_needs_shaper_for_switches(const struct gn_topology *t);
-
-#endif

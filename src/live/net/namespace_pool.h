@@ -4,8 +4,7 @@
  * faster because creating links is serialized by one kernel lock, whereas creating a namespace mostly is
  * not.
  */
-#ifndef GN_LIVE_NET_NAMESPACE_POOL_H
-#define GN_LIVE_NET_NAMESPACE_POOL_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -21,5 +20,3 @@ int gn_netns_pool_wait(struct gn_netns_pool *s, uint32_t node, gn_dur timeout, s
 
 /* Stop creating namespaces, join the thread and free the pool. */
 struct gn_netns_pool *gn_netns_pool_free(struct gn_netns_pool *s);
-
-#endif

@@ -7,8 +7,7 @@
  * on a signal. Nothing is created in the caller's network namespace or in the file system. Runs therefore
  * cannot collide with a firewall, udev or each other.
  */
-#ifndef GN_LIVE_NET_NETWORK_H
-#define GN_LIVE_NET_NETWORK_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/environment.h"
@@ -267,5 +266,3 @@ int gn_network_tunnel_counters(const struct gn_network *net, struct gn_tunnel_co
 /* Make every frame cross the bridges of its switches from now on, because a user is about to inspect or
  * change them. Otherwise the shaper passes a frame directly from one of its links to the next. */
 void gn_network_expose_switches(const struct gn_network *net);
-
-#endif

@@ -6,8 +6,7 @@
  * network manager adds them again when the interface comes up. A route watch does that for the nodes that
  * fail over.
  */
-#ifndef GN_LIVE_NET_ROUTES_H
-#define GN_LIVE_NET_ROUTES_H
+#pragma once
 
 #include "live/net/network.h"
 #include "live/netlink/netlink.h"
@@ -28,5 +27,3 @@ uint32_t gn_route_watch_descriptors(const struct gn_topology *t);
 int gn_route_watch_new(const struct gn_network *net, struct gn_event_loop *loop, struct gn_route_watch **ret,
 		       struct gn_err *err);
 struct gn_route_watch *gn_route_watch_free(struct gn_route_watch *w);
-
-#endif

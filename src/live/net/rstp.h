@@ -7,8 +7,7 @@
  * know. So its ports are not the link ends themselves but passthru macvlans on them, which pass on all
  * frames and the carrier state.
  */
-#ifndef GN_LIVE_NET_RSTP_H
-#define GN_LIVE_NET_RSTP_H
+#pragma once
 
 #include <net/if.h>
 
@@ -28,5 +27,3 @@ int gn_rstp_installed(const struct gn_topology *t, struct gn_err *err);
 
 /* Format the name of the macvlan that Open vSwitch uses for the switch port @i. */
 void gn_rstp_port_name(const struct gn_interface *i, char name[IFNAMSIZ]);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The definition of struct gn_network, the state of an emulated network. Only the code in live/net, which
  * builds and changes the network, uses this header. */
-#ifndef GN_LIVE_NET_STATE_H
-#define GN_LIVE_NET_STATE_H
+#pragma once
 
 #include "live/net/daemons/daemon.h"
 #include "live/net/network.h"
@@ -52,5 +51,3 @@ struct gn_network *gn_network_new(const struct gn_topology *t);
 /* Return the namespace that has the ends of the links of @node. For a sidecar, it is not gn_network_netns().
  */
 int gn_network_link_netns(const struct gn_network *net, uint32_t node);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The sysctls of individual nodes. The defaults of all nodes are in live/netlink/namespace.c. */
-#ifndef GN_LIVE_NET_SYSCTLS_H
-#define GN_LIVE_NET_SYSCTLS_H
+#pragma once
 
 #include "live/net/network.h"
 
@@ -20,5 +19,3 @@ void gn_sysctls_allow_unprivileged(const struct gn_node *n);
 /* Return whether a node has used TCP with another congestion control than the default, although its key
  * `sysctl:` does not ask for one. If so, @ret_warning receives the explanation. */
 bool gn_sysctls_tcp_differed(const struct gn_network *net, struct gn_err *ret_warning);
-
-#endif

@@ -9,8 +9,7 @@
  * This module watches the ports and, on any change, flushes all switches that run STP or RSTP. In a
  * distributed run, it tells the other agents to do the same.
  */
-#ifndef GN_LIVE_NET_TREE_WATCH_H
-#define GN_LIVE_NET_TREE_WATCH_H
+#pragma once
 
 #include "live/net/network.h"
 #include "util/loop.h"
@@ -28,5 +27,3 @@ void gn_tree_watch_flush(struct gn_tree_watch *w);
 
 /* Return whether a switch of any machine runs STP or RSTP. */
 bool gn_any_switch_runs_stp(const struct gn_topology *t);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Anonymous network namespaces, held by file descriptor: creating and entering them, and opening sockets. */
-#ifndef GN_LIVE_NETLINK_NAMESPACE_H
-#define GN_LIVE_NETLINK_NAMESPACE_H
+#pragma once
 
 #include "util/err.h"
 
@@ -71,5 +70,3 @@ int gn_netns_open(int netns, int *ret, struct gn_err *err);
 
 /* Like gn_netns_open(), but stay in the current namespace. */
 int gn_netns_socket(int netns, int *ret, struct gn_err *err);
-
-#endif

@@ -9,8 +9,7 @@
  *
  * For tests, this module can also make any request to the kernel fail.
  */
-#ifndef GN_LIVE_NETLINK_NETLINK_H
-#define GN_LIVE_NETLINK_NETLINK_H
+#pragma once
 
 #include <inttypes.h>
 #include <libmnl/libmnl.h>
@@ -124,5 +123,3 @@ struct gn_msg_nests {
 
 /* End the two nested attributes @nests in the netlink message @m. */
 void gn_msg_end_nests(struct nlmsghdr *m, struct gn_msg_nests nests);
-
-#endif

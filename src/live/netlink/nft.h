@@ -11,8 +11,7 @@
  * copies the IPv4 destination over the last four bytes of the destination MAC address. The result is the
  * MAC address of the destination node, for which the bridge has a static forwarding entry.
  */
-#ifndef GN_LIVE_NETLINK_NFT_H
-#define GN_LIVE_NETLINK_NFT_H
+#pragma once
 
 #include "live/netlink/netlink.h"
 
@@ -26,5 +25,3 @@ void gn_nft_queue(struct gn_nl_batch *b);
  * connections of the namespace.
  */
 void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to, bool with_nat);
-
-#endif

@@ -5,8 +5,7 @@
  * emulated network, even on links without netem: such a link may get netem later, and could pass merged
  * packets on to a link that has it.
  */
-#ifndef GN_LIVE_NETLINK_OFFLOAD_H
-#define GN_LIVE_NETLINK_OFFLOAD_H
+#pragma once
 
 #include "util/err.h"
 
@@ -32,5 +31,3 @@ int gn_offload_disable_checksums(int socket, const char *interface, struct gn_er
 /* Return whether the ethtool feature named @feature is a segmentation or receive offload, such as TSO or
  * GRO, which makes the kernel handle several packets as one. */
 bool gn_offload_merges(const char *feature);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Builders of rtnetlink requests. Each function fills an empty header from gn_nl_request() and makes no
  * system call. IPv4 addresses are in host byte order. */
-#ifndef GN_LIVE_NETLINK_REQUEST_H
-#define GN_LIVE_NETLINK_REQUEST_H
+#pragma once
 
 #include <net/if.h>
 
@@ -137,5 +136,3 @@ void gn_msg_ip_route(struct nlmsghdr *m, const struct gn_ip_route *r);
 /* Add a rule that looks up packets from the prefix @from in @table. The rules of longer prefixes come first,
  * and all precede that of the main table. */
 void gn_msg_source_rule(struct nlmsghdr *m, const struct gn_ip *from, uint32_t table);
-
-#endif

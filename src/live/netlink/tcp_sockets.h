@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Listing and aborting the TCP sockets of a network namespace; see sock_diag(7). */
-#ifndef GN_LIVE_NETLINK_TCP_SOCKETS_H
-#define GN_LIVE_NETLINK_TCP_SOCKETS_H
+#pragma once
 
 #include <linux/inet_diag.h>
 #include <netinet/tcp.h>
@@ -41,5 +40,3 @@ bool gn_tcp_socket_is_internal(const struct gn_tcp_socket *socket);
  * kernel lacks CONFIG_INET_DIAG_DESTROY; -ENOENT or -ESTALE if the socket is gone; or another negative errno.
  */
 int gn_tcp_sockets_abort(const struct gn_tcp_sockets *s, const struct gn_tcp_socket *socket);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Lookup of a cluster member by its IPv4 address. */
-#ifndef GN_LIVE_NODE_ADDRESSES_H
-#define GN_LIVE_NODE_ADDRESSES_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -22,5 +21,3 @@ static inline uint32_t gn_address_of(const struct gn_topology *t, uint32_t membe
 {
 	return t->nodes[t->gossip.members[member]].ip;
 }
-
-#endif

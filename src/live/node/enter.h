@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds a node by its name, moves a process into its namespaces, and executes a command there. */
-#ifndef GN_LIVE_NODE_ENTER_H
-#define GN_LIVE_NODE_ENTER_H
+#pragma once
 
 #include "live/node/name_files.h"
 
@@ -40,5 +39,3 @@ enum { GN_STATUS_NOT_EXECUTABLE = 126, GN_STATUS_NOT_FOUND = 127 };
 /* Execute @command with default signal handling, by execvp() or a function like it. Return (only on failure,
  * with a message in @err): the shell's exit status, 127 if the command was not found and 126 otherwise. */
 int gn_enter_exec(char *const command[], int (*execute)(const char *, char *const[]), struct gn_err *err);
-
-#endif

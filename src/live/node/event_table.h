@@ -5,8 +5,7 @@
  * before it spreads. The table is in memory that the main process shares with the supervisors of user
  * programs. Gossip processes unmap it, because they may run untrusted protocol code.
  */
-#ifndef GN_LIVE_NODE_EVENT_TABLE_H
-#define GN_LIVE_NODE_EVENT_TABLE_H
+#pragma once
 
 #include <stdatomic.h>
 
@@ -69,5 +68,3 @@ uint32_t gn_event_table_end(const struct gn_event_table *b);
  * time is relative to @start. Return: false if the table has no such event. */
 bool gn_event_table_get(const struct gn_event_table *b, uint32_t event, gn_time start,
 			struct gn_event_plan *ret, char text[GN_PAYLOAD_MAX + 1]);
-
-#endif

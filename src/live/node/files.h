@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Per-node files: the copies that the topology key `files:` asks for, and an /etc/passwd and /etc/group that
  * have entries for the program's user. */
-#ifndef GN_LIVE_NODE_FILES_H
-#define GN_LIVE_NODE_FILES_H
+#pragma once
 
 #include "live/node/user.h"
 #include "topo/variables.h"
@@ -38,5 +37,3 @@ int gn_program_files_mount(const struct gn_program *program, struct gn_program_f
 
 /* Create the parent directories of @path, owned by @u. */
 void gn_make_parent_dirs_for(const char *path, const struct gn_program_user *u);
-
-#endif

@@ -12,8 +12,7 @@
  *
  * 	'G' 'n' 'd' 1 | gossip length (2 bytes, big endian) | gossip datagram | data
  */
-#ifndef GN_LIVE_NODE_IPC_SOCKET_H
-#define GN_LIVE_NODE_IPC_SOCKET_H
+#pragma once
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -83,5 +82,3 @@ void gn_ipc_notify(struct gn_ipc *d, const struct gn_ipc_message *m, const void 
  * the two do not fit in one datagram; or a negative errno. */
 int gn_ipc_send(const struct gn_ipc *d, const struct gn_topology *t, uint32_t member, const void *gossip,
 		size_t gossip_size, const void *data, size_t size);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The file system of a program in a node: the machine's files, read-only except for the `writable` paths,
  * plus private directories such as /tmp and /run, which are stored in the result directory. */
-#ifndef GN_LIVE_NODE_MOUNTS_H
-#define GN_LIVE_NODE_MOUNTS_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -51,5 +50,3 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 /* Enter the mount namespace @namespace of @node for good, and give it the present mount of the real disk. */
 int gn_node_mounts_replace_disk(const struct gn_topology *t, uint32_t node, int namespace,
 				struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The names of a node: generated versions of /etc/hosts, hostname, machine-id, resolv.conf, host.conf and
  * nsswitch.conf. */
-#ifndef GN_LIVE_NODE_NAME_FILES_H
-#define GN_LIVE_NODE_NAME_FILES_H
+#pragma once
 
 #include <limits.h>
 
@@ -27,5 +26,3 @@ int gn_name_files_set_host(const struct gn_name_files *f);
 
 /* Set the host name of @node and mount its files. gn_enter() does so; repeat it after covering /etc. */
 int gn_hosts_mount(int hosts, const char *node, struct gn_err *err);
-
-#endif

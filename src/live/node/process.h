@@ -4,8 +4,7 @@
  * programs. Each kind has a struct gn_process_type, listed in live/process/processes.c, which has the life
  * cycle that all kinds share, from fork to SIGKILL.
  */
-#ifndef GN_LIVE_NODE_PROCESS_H
-#define GN_LIVE_NODE_PROCESS_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -101,5 +100,3 @@ struct gn_process_type {
 };
 
 enum { GN_PROCESS_TYPES_MAX = 8 };
-
-#endif

@@ -9,8 +9,7 @@
  * the ring is full, the new record is dropped and counted. The slice outlives the node's process, so its
  * last records can still be read, and a restarted node continues with the same slice.
  */
-#ifndef GN_LIVE_NODE_SHARED_H
-#define GN_LIVE_NODE_SHARED_H
+#pragma once
 
 #include "link/stream_queue.h"
 #include "live/node/event_table.h"
@@ -288,5 +287,3 @@ bool gn_ring_write_spare(struct gn_slice *s, uint64_t capacity, const struct gn_
  */
 size_t gn_ring_peek(struct gn_slice *s, uint64_t capacity, const struct gn_record *run[2], size_t len[2]);
 void gn_ring_release(struct gn_slice *s, size_t n);
-
-#endif

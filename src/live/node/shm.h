@@ -5,8 +5,7 @@
  * mounted in a mount namespace that the main process holds, so it outlives a node's processes but not the
  * run. That namespace also holds the real disks.
  */
-#ifndef GN_LIVE_NODE_SHM_H
-#define GN_LIVE_NODE_SHM_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -37,5 +36,3 @@ int gn_shm_open_disk(const char *node);
 /* Clone the directory @path in @dir, which is gn_shm_top() or on a real disk. The caller must have a mount
  * namespace of its own. Return: a detached mount or -errno. */
 int gn_shm_clone(int dir, const char *path);
-
-#endif

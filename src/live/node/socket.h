@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Opens the UDP sockets of node processes, sizes their buffers and counts their drops. */
-#ifndef GN_LIVE_NODE_SOCKET_H
-#define GN_LIVE_NODE_SOCKET_H
+#pragma once
 
 #include <netinet/in.h>
 
@@ -23,5 +22,3 @@ static inline struct sockaddr_in gn_socket_address(uint32_t ip, uint16_t port)
 				     .sin_port = htons(port),
 				     .sin_addr.s_addr = htonl(ip) };
 }
-
-#endif

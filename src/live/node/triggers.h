@@ -5,8 +5,7 @@
  * which executes the entry and then releases the trigger. A process takes part in only one run, so the state
  * is per process, and children inherit it. Without triggers, all functions do nothing.
  */
-#ifndef GN_LIVE_NODE_TRIGGERS_H
-#define GN_LIVE_NODE_TRIGGERS_H
+#pragma once
 
 #include "topo/trigger.h"
 #include "util/pattern.h"
@@ -58,5 +57,3 @@ void gn_triggers_count_line(const struct gn_pattern_subject *line, gn_time t);
 
 /* Count a request that @target, which may be GN_NONE, has acknowledged to the @client in @node. */
 void gn_triggers_count_acknowledgment(const char *client, uint32_t node, uint32_t target);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses the user and group that a node's program runs as, and switches to them. */
-#ifndef GN_LIVE_NODE_USER_H
-#define GN_LIVE_NODE_USER_H
+#pragma once
 
 #include "topo/program.h"
 #include "util/err.h"
@@ -28,5 +27,3 @@ int gn_program_switch_user(const struct gn_program_user *u, struct gn_err *err);
 /* Like gn_program_switch_user(), but the main process of a rootless run can still open the caller's
  * namespaces. For a process that is not dumpable, that would need capabilities outside the user namespace. */
 int gn_program_switch_user_rootless(const struct gn_program_user *u, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * starting the nodes, executing the schedule, collecting records and writing run.db. A role (live/roles) puts
  * the steps in order, and supplies the operations in which the processes of a run differ.
  */
-#ifndef GN_LIVE_PHASES_EMULATION_H
-#define GN_LIVE_PHASES_EMULATION_H
+#pragma once
 
 #include "live/distributed/messages.h"
 #include "live/environment/environment.h"
@@ -318,5 +317,3 @@ bool gn_emulation_is_over(struct emulation *e);
 
 /* Return the largest sum of delay and jitter of any link direction. */
 gn_dur gn_emulation_longest_link(const struct emulation *e);
-
-#endif

@@ -3,8 +3,7 @@
  * The interface between a live run and its optional features. A feature supplies the steps that it needs, and
  * the run executes each step for all features that its topology uses. live/features/features.c lists them.
  */
-#ifndef GN_LIVE_PHASES_FEATURE_H
-#define GN_LIVE_PHASES_FEATURE_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/environment.h"
@@ -117,5 +116,3 @@ struct gn_feature_type {
 			if ((--f_)->type->step)     \
 				f_->type->step(f_); \
 	} while (0)
-
-#endif

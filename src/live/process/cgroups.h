@@ -5,8 +5,7 @@
  * them with flock(), and the next run removes those that nobody holds. The module reads the limits of
  * gossipnet's own cgroup as well.
  */
-#ifndef GN_LIVE_PROCESS_CGROUPS_H
-#define GN_LIVE_PROCESS_CGROUPS_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -75,5 +74,3 @@ uint64_t gn_cgroups_own_cpus(void);
 /* Return how long the CPU quotas of the calling process's cgroups have throttled them, summed over the CPUs.
  */
 gn_dur gn_cgroups_own_throttled(void);
-
-#endif

@@ -4,8 +4,7 @@
  * that runs the shell commands that the topology schedules in that node (see live/node/command/runner.h).
  * In a distributed run, the coordinator reaches the runners of its agents through a proxy.
  */
-#ifndef GN_LIVE_PROCESS_COMMAND_RUNNERS_H
-#define GN_LIVE_PROCESS_COMMAND_RUNNERS_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "live/net/network.h"
@@ -61,5 +60,3 @@ void gn_command_runners_stop(struct gn_command_runners *runners);
 /* After gn_command_runners_stop(), make the runners kill and report their commands without further delay. */
 void gn_command_runners_abort(struct gn_command_runners *runners);
 uint32_t gn_command_runners_left(const struct gn_command_runners *runners);
-
-#endif

@@ -4,8 +4,7 @@
  * but one whose program has dependencies then waits. Each supervisor publishes its program's progress in
  * shared memory and wakes the main process, which releases the programs whose conditions are met.
  */
-#ifndef GN_LIVE_PROCESS_DEPENDENCIES_H
-#define GN_LIVE_PROCESS_DEPENDENCIES_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "live/process/processes.h"
@@ -61,5 +60,3 @@ void gn_dependencies_end(struct gn_dependencies *d, bool is_complete);
 
 /* Write the times at which the programs started and became ready, relative to @start. */
 void gn_dependencies_write(const struct gn_dependencies *d, struct gn_store *store, gn_time start);
-
-#endif

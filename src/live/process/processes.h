@@ -8,8 +8,7 @@
  * have to copy and close. A fork server has none of these descriptors, does the common setup of its type only
  * once, and works while the network is being built.
  */
-#ifndef GN_LIVE_PROCESS_PROCESSES_H
-#define GN_LIVE_PROCESS_PROCESSES_H
+#pragma once
 
 #include "live/net/network.h"
 #include "live/node/process.h"
@@ -184,5 +183,3 @@ void gn_nodes_done(struct gn_nodes *n);
 
 /* Wait until the fork servers have answered all pending requests to fork node processes. */
 void gn_fork_servers_sync(struct gn_nodes *n);
-
-#endif

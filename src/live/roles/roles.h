@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The roles in which a process takes part in a live run. Each is one file with one struct gn_role: local.c,
  * coordinator.c, agent.c and guest.c. The last two have their entry points in start.h. */
-#ifndef GN_LIVE_ROLES_ROLES_H
-#define GN_LIVE_ROLES_ROLES_H
+#pragma once
 
 #include <limits.h>
 
@@ -88,5 +87,3 @@ int gn_run_in_guest(struct gn_run *r, struct gn_err *err);
  * operations of gn_local_role for the nodes. */
 int gn_local_set_up(struct emulation *e, struct gn_err *err);
 int gn_local_execute(struct emulation *e, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The entry point of a live run: checks the prerequisites, creates the result directory and the control
  * socket, and executes the run on the host kernel or in a User-Mode Linux guest. */
-#ifndef GN_LIVE_ROLES_START_H
-#define GN_LIVE_ROLES_START_H
+#pragma once
 
 #include "live/environment/trust.h"
 #include "live/phases/emulation.h"
@@ -74,5 +73,3 @@ struct gn_agent_options {
 /* Build and run this machine's nodes of a distributed run. Every error is sent to the coordinator. Like
  * gn_live_run(), this function may leave the process in a user namespace. Return: 0 or a negative errno. */
 int gn_live_run_as_agent(const struct gn_agent_options *o, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The addresses by which a partition tells which nodes a packet is from and for. */
-#ifndef GN_LIVE_SHAPER_ADDRESS_KEYS_H
-#define GN_LIVE_SHAPER_ADDRESS_KEYS_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -43,5 +42,3 @@ void gn_address_map_put(struct gn_address_map *m, struct gn_address_key key, uin
 
 /* Return the value of @key, or GN_NONE. */
 uint32_t gn_address_map_get(const struct gn_address_map *m, struct gn_address_key key);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A minimal eBPF assembler and bpf(2) wrappers, so that gossipnet needs no eBPF compiler. The functions
  * return 0 or -Exxx; a file descriptor stored in *@ret is owned by the caller. */
-#ifndef GN_LIVE_SHAPER_BPF_H
-#define GN_LIVE_SHAPER_BPF_H
+#pragma once
 
 #include <linux/bpf.h>
 
@@ -73,5 +72,3 @@ int gn_bpf_map_id(int map, uint32_t *ret, struct gn_err *err);
 int gn_bpf_map_by_id(uint32_t id, int *ret, struct gn_err *err);
 /* Store @n keys and values in an eBPF map with one system call. */
 int gn_bpf_fill(int map, const void *keys, const void *values, uint32_t n, struct gn_err *err);
-
-#endif

@@ -9,8 +9,7 @@
  * The egress program also writes the send time (the field `sent` of gossipnet/protocol.h) into each gossip
  * datagram that leaves its originating node.
  */
-#ifndef GN_LIVE_SHAPER_CUT_H
-#define GN_LIVE_SHAPER_CUT_H
+#pragma once
 
 #include "live/netlink/netlink.h"
 #include "topo/schedule/active_faults.h"
@@ -48,5 +47,3 @@ int gn_cut_partition(struct gn_cut *c, const struct gn_reachability *reach, stru
 
 /* Read how many packets partitions and down links have dropped so far. Return: 0 or -Exxx. */
 int gn_cut_drops(const struct gn_cut *c, uint64_t *ret_partition, uint64_t *ret_down, struct gn_err *err);
-
-#endif

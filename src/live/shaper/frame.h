@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Ethernet frames in the userspace shaper. A program in a node can send any bytes, so every function here
  * accepts any content and any size. This module makes no system calls. */
-#ifndef GN_LIVE_SHAPER_FRAME_H
-#define GN_LIVE_SHAPER_FRAME_H
+#pragma once
 
 #include <linux/virtio_net.h>
 
@@ -114,5 +113,3 @@ void gn_segments_begin(struct gn_segments *s, struct gn_frame *first);
 uint32_t gn_segments_add(struct gn_segments *s, const struct gn_frame *f);
 /* Rewrite the headers of the first frame to describe all segments. */
 void gn_segments_end(const struct gn_segments *s);
-
-#endif

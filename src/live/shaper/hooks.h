@@ -9,8 +9,7 @@
  * unbinds it, which keeps the list short. To show the filters of a numbered block, tc(8) needs `block
  * NUMBER` instead of `dev NAME`, so small networks do not use this workaround.
  */
-#ifndef GN_LIVE_SHAPER_HOOKS_H
-#define GN_LIVE_SHAPER_HOOKS_H
+#pragma once
 
 #include "live/netlink/netlink.h"
 
@@ -21,5 +20,3 @@ void gn_hooks_queue(struct gn_nl_batch *b, uint32_t links, uint32_t index, const
 /* Readdress the tc @filter request from its interface to the numbered filter block, if the number of @links
  * in the network is large enough for those. */
 void gn_hooks_address(uint32_t links, struct nlmsghdr *filter);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Buffers captured packets until it is known whether each one arrived or was lost, and then writes them to
  * the capture file in the order in which they were sent. */
-#ifndef GN_LIVE_SHAPER_IN_FLIGHT_H
-#define GN_LIVE_SHAPER_IN_FLIGHT_H
+#pragma once
 
 #include "live/shaper/tap.h"
 #include "store/capture/capture.h"
@@ -38,5 +37,3 @@ int gn_in_flight_poll(struct gn_in_flight *f, struct gn_tap_reader *reader);
  * marked as in flight.
  */
 void gn_in_flight_end(struct gn_in_flight *f, bool drained);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The shaper in the kernel: netem qdiscs shape the links, and eBPF programs cut and capture them. The
  * builder of the network attaches both to the interfaces. */
-#ifndef GN_LIVE_SHAPER_NETEM_SHAPER_H
-#define GN_LIVE_SHAPER_NETEM_SHAPER_H
+#pragma once
 
 #include "live/shaper/cut.h"
 #include "live/shaper/shaper.h"
@@ -19,5 +18,3 @@ struct gn_netem_shaper *gn_netem_shaper_new(const struct gn_topology *t, const s
 
 /* Load the eBPF programs for cuts and captures. @relays is as for gn_cut_new(). */
 int gn_netem_shaper_load_ebpf(struct gn_netem_shaper *s, bool relays, struct gn_err *err);
-
-#endif

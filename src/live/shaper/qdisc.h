@@ -11,8 +11,7 @@
  * packet before the one queued last. The child pfifo that tc-netem(8) recommends does not work, because
  * since Linux 3.3 it receives packets only after their delay, when they are already reordered.
  */
-#ifndef GN_LIVE_SHAPER_QDISC_H
-#define GN_LIVE_SHAPER_QDISC_H
+#pragma once
 
 #include "live/netlink/netlink.h"
 #include "topo/topology.h"
@@ -82,5 +81,3 @@ bool gn_netem_parse(const struct nlmsghdr *m, uint32_t *ret_index, struct gn_net
 
 /* Compare two sets of netem parameters. Return: 0, or -EIO with the first difference in @err. */
 int gn_netem_compare(const struct gn_netem *expected, const struct gn_netem *actual, struct gn_err *err);
-
-#endif

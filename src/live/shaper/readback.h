@@ -3,8 +3,7 @@
  * Reads the netem qdiscs back from the kernel, both to compare their parameters with the requested ones and
  * to get their packet counters.
  */
-#ifndef GN_LIVE_SHAPER_READBACK_H
-#define GN_LIVE_SHAPER_READBACK_H
+#pragma once
 
 #include "live/netlink/namespace.h"
 #include "live/shaper/shapes.h"
@@ -60,5 +59,3 @@ int gn_counters_read(const struct gn_shapes *s, const struct gn_namespaces *netn
 /* Like gn_counters_read(), for the network namespace @netns. The calling thread stays in that namespace. */
 int gn_counters_read_in(const struct gn_topology *t, int netns, struct gn_qdisc_counters *queues,
 			struct gn_err *err);
-
-#endif

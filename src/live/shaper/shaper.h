@@ -7,8 +7,7 @@
  * netem is the first choice, and defines what a link key means. The process takes its place without root, on
  * a kernel without netem, and for keys that netem lacks. That leaves one model to keep faithful to netem.
  */
-#ifndef GN_LIVE_SHAPER_SHAPER_H
-#define GN_LIVE_SHAPER_SHAPER_H
+#pragma once
 
 #include "live/shaper/readback.h"
 #include "live/shaper/tap.h"
@@ -73,5 +72,3 @@ struct gn_shaper_ops {
 	/* Read the counters of an agent's tunnels into @ret, which has an entry for each machine. */
 	int (*tunnel_counters)(struct gn_shaper *s, struct gn_tunnel_counters *ret, struct gn_err *err);
 };
-
-#endif

@@ -10,8 +10,7 @@
  * to the switch and one for the traffic from it, each with a netem that applies the shared rate. The netem
  * of each link applies the remaining parameters.
  */
-#ifndef GN_LIVE_SHAPER_SHAPES_H
-#define GN_LIVE_SHAPER_SHAPES_H
+#pragma once
 
 #include "live/shaper/qdisc.h"
 
@@ -91,5 +90,3 @@ int gn_shapes_queue(const struct gn_shapes *s, struct gn_nl_batch *b, uint32_t q
 /* Format the name of a link direction for error messages: "link A - B, A to B". */
 void gn_shapes_direction_name(const struct gn_topology *t, uint32_t direction,
 			      char name[GN_DIRECTION_NAME_MAX]);
-
-#endif

@@ -7,8 +7,7 @@
  * The ring is an eBPF map (tap_programs.h), or ordinary memory of the same layout that the userspace shaper
  * writes. tcpdump on a sender would see only the packets that the shaper let through.
  */
-#ifndef GN_LIVE_SHAPER_TAP_H
-#define GN_LIVE_SHAPER_TAP_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -100,5 +99,3 @@ typedef int gn_tap_callback(void *context, const struct gn_tap_record *r);
 /* Pass all pending packet capture records to @callback, in order. Return: the number of records, or the
  * first negative result of @callback. */
 int gn_tap_read(struct gn_tap_reader *r, gn_tap_callback *callback, void *context);
-
-#endif

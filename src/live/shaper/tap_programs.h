@@ -6,8 +6,7 @@
  * A program at the other end of the link records the number again on arrival. The number travels in the
  * packet's flow hash (skb->hash).
  */
-#ifndef GN_LIVE_SHAPER_TAP_PROGRAMS_H
-#define GN_LIVE_SHAPER_TAP_PROGRAMS_H
+#pragma once
 
 #include "live/netlink/namespace.h"
 #include "live/shaper/tap.h"
@@ -23,5 +22,3 @@ struct gn_tap_attachment {
  * *@ret. */
 int gn_tap_attach(const struct gn_tap_attachment *at, const struct gn_tap_options *o, struct gn_tap **ret,
 		  struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * which has neither the guest's file owners nor the features that overlayfs needs. The disk is a sparse,
  * unlinked ext4 image on the file system of the result.
  */
-#ifndef GN_LIVE_UML_DISK_H
-#define GN_LIVE_UML_DISK_H
+#pragma once
 
 #include "util/err.h"
 
@@ -24,5 +23,3 @@ int gn_guest_disk_save(const char *path, struct gn_err *err);
  * mke2fs is missing or the file system cannot hold the image.
  */
 int gn_guest_disk_create(const char *dir);
-
-#endif

@@ -8,8 +8,7 @@
  * namespace, so that its exit kills them all at once. If the user may not create a PID namespace, the
  * guard stops the kernel, kills its children, and then kills the kernel.
  */
-#ifndef GN_LIVE_UML_GUARD_H
-#define GN_LIVE_UML_GUARD_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -41,5 +40,3 @@ bool gn_vm_guard_wait(const struct gn_vm_guard *g, int timeout_ms);
 
 /* Kill the guest and wait until all its processes have exited. */
 void gn_vm_guard_stop(struct gn_vm_guard *g);
-
-#endif

@@ -3,8 +3,7 @@
  * Startup of gossipnet as the init process of the User-Mode Linux guest kernel. This includes loading the
  * network kernel modules.
  */
-#ifndef GN_LIVE_UML_GUEST_INIT_H
-#define GN_LIVE_UML_GUEST_INIT_H
+#pragma once
 
 #include "live/channel/channel.h"
 #include "topo/topology.h"
@@ -25,5 +24,3 @@ int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err);
  * exits.
  */
 int gn_guest_start(struct gn_channel **ret, struct gn_err *err);
-
-#endif

@@ -7,8 +7,7 @@
  * The kernel runs below a guard process, in its own PID namespace if the user may create one. When gossipnet
  * exits for any reason, including SIGKILL, the kernel and all guest processes are killed.
  */
-#ifndef GN_LIVE_UML_VM_H
-#define GN_LIVE_UML_VM_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -56,5 +55,3 @@ int gn_vm_fail(struct gn_vm *vm, struct gn_err *err);
 
 /* Kill the guest if it is still running, and free @vm, which may be NULL. Return: NULL. */
 struct gn_vm *gn_vm_free(struct gn_vm *vm);
-
-#endif

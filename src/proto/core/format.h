@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Inline encoding and decoding of gossip datagrams, which a simulation does for every member in every
  * round. gossipnet/protocol.h documents the format and the public gn_wire_*() wrappers. */
-#ifndef GN_PROTO_CORE_FORMAT_H
-#define GN_PROTO_CORE_FORMAT_H
+#pragma once
 
 #include <endian.h>
 #include <string.h>
@@ -236,5 +235,3 @@ GN_HOT uint8_t lacks(const struct gn_wire_digest *d, uint32_t byte)
 	}
 	return beyond;
 }
-
-#endif

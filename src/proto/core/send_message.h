@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Inline fast path of gn_send_message() for messages with at most one event, which covers every message in
  * a simulation of a single event. */
-#ifndef GN_PROTO_CORE_SEND_MESSAGE_H
-#define GN_PROTO_CORE_SEND_MESSAGE_H
+#pragma once
 
 #include "proto/core/table.h"
 
@@ -84,5 +83,3 @@ GN_HOT uint32_t send_message(struct gn_rumors t, const struct gn_input *in, cons
 /* Implement gn_piggyback() for the protocols push, pull and push-pull. */
 void gn_exchange_piggyback(const struct gn_cluster *c, const struct gn_exchange *x, void *head, void *body,
 			   const struct gn_input *in, const struct gn_output *out);
-
-#endif

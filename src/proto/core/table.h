@@ -13,8 +13,7 @@
  * - the protocol-specific bytes of each event;
  * - the payload of each event.
  */
-#ifndef GN_PROTO_CORE_TABLE_H
-#define GN_PROTO_CORE_TABLE_H
+#pragma once
 
 #include "proto/core/format.h"
 
@@ -222,5 +221,3 @@ GN_HOT void digest_of(struct gn_rumors t, uint32_t turn, struct gn_wire_digest *
 	ret->end = part == parts - 1;
 	ret->bits = ret->end ? end - ret->base : GN_WIRE_DIGEST_BITS;
 }
-
-#endif

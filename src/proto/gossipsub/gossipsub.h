@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The parameters, messages and state of a GossipSub member, which gossipsub.c shares with its tests. */
-#ifndef GN_PROTO_GOSSIPSUB_GOSSIPSUB_H
-#define GN_PROTO_GOSSIPSUB_GOSSIPSUB_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 
@@ -85,5 +84,3 @@ struct gn_gossipsub_head {
 
 /* Parse the untrusted message in @in. Return: 0, or -1 if it is malformed. */
 int gn_gossipsub_parse(const struct gn_cluster *c, const struct gn_input *in, struct gn_gossipsub_rpc *ret);
-
-#endif

@@ -4,8 +4,7 @@
  * events that were transmitted least often, up to a retransmission limit. A periodic push-pull exchange of
  * digests (anti-entropy sync) repairs what the broadcasts miss.
  */
-#ifndef GN_PROTO_MEMBERSHIP_BROADCAST_QUEUE_H
-#define GN_PROTO_MEMBERSHIP_BROADCAST_QUEUE_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 
@@ -64,5 +63,3 @@ uint64_t gn_push_pull_interval(const struct gn_cluster *c, uint64_t interval);
 /* Return the time of a member's first push-pull sync. It comes after a random delay of up to @interval,
  * which staggers the members, plus one gn_push_pull_interval(). */
 uint64_t gn_first_push_pull(const struct gn_cluster *c, const struct gn_input *in, uint64_t interval);
-
-#endif

@@ -6,8 +6,7 @@
  * members.c has the member table and its update rules, the suspicion timeouts, and the piggybacked updates
  * and their encoding. probe.c has the pings, and sync.c the anti-entropy sync and joining.
  */
-#ifndef GN_PROTO_MEMBERSHIP_MEMBERSHIP_H
-#define GN_PROTO_MEMBERSHIP_MEMBERSHIP_H
+#pragma once
 
 #include "proto/membership/broadcast_queue.h"
 #include "proto/membership/transport.h"
@@ -279,5 +278,3 @@ void gn_memberlist_piggyback(const struct gn_cluster *c, void *head, void *body,
 			     const struct gn_output *out);
 void gn_swim_piggyback(const struct gn_cluster *c, void *head, void *body, const struct gn_input *in,
 		       const struct gn_output *out);
-
-#endif

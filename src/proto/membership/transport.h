@@ -6,8 +6,7 @@
  *
  * A TCP message that answers another one belongs to the same connection. Any other opens a connection.
  */
-#ifndef GN_PROTO_MEMBERSHIP_TRANSPORT_H
-#define GN_PROTO_MEMBERSHIP_TRANSPORT_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 
@@ -28,5 +27,3 @@ enum gn_tcp_mode {
 /* Set the mode of a protocol that uses TCP; the default is GN_TCP_AS_UDP. @shared is the memory that
  * gn_protocol.prepare() has filled. */
 void gn_set_tcp_mode(const struct gn_cluster *c, void *shared, enum gn_tcp_mode mode);
-
-#endif

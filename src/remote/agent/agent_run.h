@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The worker of an agent. It obtains its part of a run as delivery.h describes, and executes it. Its waits
  * have no timeout of their own, because the monitor notices a silent coordinator. */
-#ifndef GN_REMOTE_AGENT_AGENT_RUN_H
-#define GN_REMOTE_AGENT_AGENT_RUN_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 
@@ -14,5 +13,3 @@ struct gn_agent_worker_options {
 /* Implement gn_agent_monitor_options.work. @options is a struct gn_agent_worker_options. */
 int gn_agent_work(void *options, const struct gn_run_connection *coordinator, const char *directory,
 		  struct gn_err *err);
-
-#endif

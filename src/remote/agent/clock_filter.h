@@ -6,8 +6,7 @@
  * section 8). The error bound comes from those intervals alone, and holds for any asymmetry of the path. The
  * estimate within the interval comes from a line through the fastest round trips.
  */
-#ifndef GN_REMOTE_AGENT_CLOCK_FILTER_H
-#define GN_REMOTE_AGENT_CLOCK_FILTER_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -45,5 +44,3 @@ void gn_clock_steer(struct gn_machine_clock *c, const struct gn_clock_estimate *
 
 /* Like gn_clock_steer(), with @now on the agent's clock. */
 void gn_clock_steer_on_agent(struct gn_machine_clock *c, const struct gn_clock_estimate *target, gn_time now);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The datagrams between the watchdog and a monitor, which measure the clock and serve as heartbeats. Each
  * consists of a sequence number, which is the nonce, and a sealed struct gn_clock_probe. */
-#ifndef GN_REMOTE_AGENT_CLOCK_PROBE_H
-#define GN_REMOTE_AGENT_CLOCK_PROBE_H
+#pragma once
 
 #include <netinet/in.h>
 
@@ -47,5 +46,3 @@ void gn_clock_probe_send(struct gn_probe_socket *s, const struct gn_clock_probe 
 /* Receive the next probe that is authentic and newer than all before it. Return: the time at which it reached
  * this machine, or 0 if there is none. */
 gn_time gn_clock_probe_receive(struct gn_probe_socket *s, struct gn_clock_probe *ret);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The coordinator of a distributed run, from the choice of the engine to the removal of the agents. */
-#ifndef GN_REMOTE_AGENT_COORDINATOR_H
-#define GN_REMOTE_AGENT_COORDINATOR_H
+#pragma once
 
 #include "live/roles/start.h"
 #include "remote/agent/engine.h"
@@ -13,5 +12,3 @@ int gn_coordinate(struct gn_topology *t, const struct gn_live_options *live,
 
 /* Give @t the placement that follows from what @engine knows about its machines, without starting agents. */
 int gn_coordinator_plan(struct gn_topology *t, const struct gn_engine_options *engine, struct gn_err *err);
-
-#endif

@@ -7,8 +7,7 @@
  * string. When it has everything, it sends GN_MESSAGE_JOB. When all agents have, the coordinator answers with
  * the same message, and the connection passes to the code of the live run.
  */
-#ifndef GN_REMOTE_AGENT_DELIVERY_H
-#define GN_REMOTE_AGENT_DELIVERY_H
+#pragma once
 
 #include "remote/agent/fleet.h"
 #include "topo/topology.h"
@@ -62,5 +61,3 @@ struct gn_delivery_options {
 /* Place the nodes, and serve the agents until they begin the run. Call gn_live_run() next, without
  * dispatching in between. Return: 0, -EINTR if @o->cancel ended the wait, or another negative errno. */
 int gn_deliver(const struct gn_delivery_options *o, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* An engine places and starts the agents of a distributed run, and removes them afterwards. */
-#ifndef GN_REMOTE_AGENT_ENGINE_H
-#define GN_REMOTE_AGENT_ENGINE_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/aead.h"
@@ -48,5 +47,3 @@ struct gn_engine_ops {
 int gn_ssh_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
 int gn_slurm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
 int gn_swarm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
-
-#endif

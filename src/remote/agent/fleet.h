@@ -5,8 +5,7 @@
  * as failed and has the engine remove the agents. It is a process of its own because the main process may
  * block for a long time, as when it unpacks an image.
  */
-#ifndef GN_REMOTE_AGENT_FLEET_H
-#define GN_REMOTE_AGENT_FLEET_H
+#pragma once
 
 #include <netinet/in.h>
 
@@ -31,5 +30,3 @@ void gn_fleet_set_result(struct gn_fleet *f, const char *directory);
 
 /* Close the connections, and remove the agents. Return: NULL. */
 struct gn_fleet *gn_fleet_free(struct gn_fleet *f);
-
-#endif

@@ -7,8 +7,7 @@
  * The monitor is a child of the agent's first process, the guard. Either of the two cleans up if the other
  * is killed or frozen. The worker answers no probes, because it may block for a long time.
  */
-#ifndef GN_REMOTE_AGENT_GUARD_H
-#define GN_REMOTE_AGENT_GUARD_H
+#pragma once
 
 #include "live/channel/dispatcher.h"
 #include "util/aead.h"
@@ -27,5 +26,3 @@ struct gn_agent_monitor_options {
 
 /* Serve one run. Return: 0 if the worker has succeeded, or a negative errno. */
 int gn_agent_serve(struct gn_agent_monitor_options *o, struct gn_err *err);
-
-#endif

@@ -3,8 +3,7 @@
  * Establishes the connection between the coordinator and an agent: dialing, admission and mutual
  * authentication.
  */
-#ifndef GN_REMOTE_AGENT_HANDSHAKE_H
-#define GN_REMOTE_AGENT_HANDSHAKE_H
+#pragma once
 
 #include <netdb.h>
 
@@ -90,5 +89,3 @@ void gn_secret_format(const struct gn_aead_key *secret, char ret[GN_SECRET_TEXT]
 
 /* Read a secret from the first line of the file @path, or of standard input if @path is "-". */
 int gn_secret_read(const char *path, struct gn_aead_key *ret, struct gn_err *err);
-
-#endif

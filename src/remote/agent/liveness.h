@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Tells silent peers and frozen processes from slow ones, and ends frozen processes. */
-#ifndef GN_REMOTE_AGENT_LIVENESS_H
-#define GN_REMOTE_AGENT_LIVENESS_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -30,5 +29,3 @@ void gn_thaw(pid_t pid);
 
 /* Kill @pid and thaw it, because the freezer of cgroup version 1 holds even SIGKILL back. */
 void gn_kill_frozen(pid_t pid);
-
-#endif

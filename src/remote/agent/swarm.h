@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The stack file of the agents on Docker Swarm, which `gossipnet stack` prints and `--on swarm` deploys. */
-#ifndef GN_REMOTE_AGENT_SWARM_H
-#define GN_REMOTE_AGENT_SWARM_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -27,5 +26,3 @@ int gn_swarm_check_image(const char *image, struct gn_err *err);
 
 /* Print the struct gn_swarm_stack @stack. */
 void gn_swarm_stack_print(const void *stack, FILE *f);
-
-#endif

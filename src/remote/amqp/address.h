@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads a broker's addresses, amqp[s]://[USER[:PASSWORD]@]HOST[:PORT][/VHOST] as in RabbitMQ's URI
  * specification, and its password, which it hides from other processes. */
-#ifndef GN_REMOTE_AMQP_ADDRESS_H
-#define GN_REMOTE_AMQP_ADDRESS_H
+#pragma once
 
 #include "util/arena.h"
 #include "util/err.h"
@@ -27,5 +26,3 @@ struct gn_amqp_address {
  */
 int gn_amqp_addresses_read(struct gn_arena *arena, const char *text, struct gn_amqp_address **ret,
 			   struct gn_err *err);
-
-#endif

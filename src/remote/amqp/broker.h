@@ -8,8 +8,7 @@
  * After any of these errors the connection is closed, and the broker requeues all unacknowledged messages.
  * The same holds for -ECANCELED; see gn_broker_set_interrupt().
  */
-#ifndef GN_REMOTE_AMQP_BROKER_H
-#define GN_REMOTE_AMQP_BROKER_H
+#pragma once
 
 #include "util/loop.h"
 #include "util/signals.h"
@@ -161,5 +160,3 @@ int gn_broker_requeue_fetched(struct gn_broker *b, struct gn_err *err);
 
 /* Exchange heartbeats without blocking. Call this every few seconds while no other broker call is made. */
 int gn_broker_keep_alive(struct gn_broker *b, struct gn_err *err);
-
-#endif

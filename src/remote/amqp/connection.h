@@ -4,8 +4,7 @@
  * and decode frames. The library's blocking calls mishandle interleaved frames or lack a timeout, so every
  * frame passes through gn_amqp_read() or gn_amqp_write() instead.
  */
-#ifndef GN_REMOTE_AMQP_CONNECTION_H
-#define GN_REMOTE_AMQP_CONNECTION_H
+#pragma once
 
 #if __has_include(<rabbitmq-c/amqp.h>)
 #include <rabbitmq-c/amqp.h>
@@ -153,5 +152,3 @@ static inline bool gn_amqp_contains(amqp_bytes_t reply, const char *part)
 {
 	return reply.len && memmem(reply.bytes, reply.len, part, strlen(part));
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Execution of a study (a parameter sweep of many runs) on an HPC cluster or an ssh host, as array jobs.
  * See gossipnet-machines(5). */
-#ifndef GN_REMOTE_BATCH_BATCH_H
-#define GN_REMOTE_BATCH_BATCH_H
+#pragma once
 
 #include "remote/amqp/broker.h"
 #include "remote/batch/cluster.h"
@@ -34,5 +33,3 @@ gn_study_executor gn_batch_workers;
  * there.
  */
 void gn_batch_clean_up(const struct gn_hpc_cluster *c, const char *study_directory);
-
-#endif

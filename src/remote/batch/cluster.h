@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Loader for machines.yaml, which describes the HPC clusters and ssh hosts that can execute a study. See
  * gossipnet-machines(5). */
-#ifndef GN_REMOTE_BATCH_CLUSTER_H
-#define GN_REMOTE_BATCH_CLUSTER_H
+#pragma once
 
 #include "config/diagnostics.h"
 #include "remote/machine/machine.h"
@@ -33,5 +32,3 @@ struct gn_hpc_cluster {
 int gn_hpc_cluster_load(struct gn_hpc_cluster *c, const char *name, const char *file, const char *study,
 			struct gn_diag_lines *errors, struct gn_err *err);
 void gn_hpc_cluster_done(struct gn_hpc_cluster *c);
-
-#endif

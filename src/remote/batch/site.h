@@ -4,8 +4,7 @@
  * A local state file records the path of the remote directory, and a file in that directory records the
  * job IDs. A later gossipnet invocation can therefore resume an interrupted study.
  */
-#ifndef GN_REMOTE_BATCH_SITE_H
-#define GN_REMOTE_BATCH_SITE_H
+#pragma once
 
 #include <limits.h>
 
@@ -90,5 +89,3 @@ int gn_site_poll(struct gn_site *s, struct gn_err *err);
 int gn_site_submit(struct gn_site *s, uint32_t jobs, bool live, struct gn_err *err);
 /* Cancel the newest array job if it was active when last seen, without querying the scheduler first. */
 void gn_site_cancel_newest(struct gn_site *s);
-
-#endif

@@ -5,8 +5,7 @@
  * message and logs in failed/. The queue relies only on rename(2), which works on NFS, and needs no locks
  * or clocks.
  */
-#ifndef GN_REMOTE_BATCH_SPOOL_H
-#define GN_REMOTE_BATCH_SPOOL_H
+#pragma once
 
 #include "util/buffer.h"
 #include "util/err.h"
@@ -57,5 +56,3 @@ int gn_spool_sync(struct gn_err *err);
  * that their programs run as.
  */
 int gn_spool_task(bool trust, struct gn_err *err);
-
-#endif

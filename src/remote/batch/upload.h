@@ -6,8 +6,7 @@
  * loader has the loader as its /proc/self/exe, which live runs execute. So the uploaded copy is patched to
  * refer to the loader and the libraries that are uploaded with it.
  */
-#ifndef GN_REMOTE_BATCH_UPLOAD_H
-#define GN_REMOTE_BATCH_UPLOAD_H
+#pragma once
 
 #include "remote/batch/cluster.h"
 #include "remote/job/envelope.h"
@@ -47,5 +46,3 @@ const char *gn_upload_unpack_program(const struct gn_hpc_cluster *c);
 /* The format of a script that prints the version of the executable %s, and the check of its @output. */
 #define GN_BATCH_PRINT_VERSION "set -- %s; \"$1\" batch version 2>/dev/null || \"$1\" --version"
 int gn_check_remote_version(const struct gn_hpc_cluster *c, char *output, struct gn_err *err);
-
-#endif

@@ -6,8 +6,7 @@
  * directory on an HPC cluster (batch/spool_study.c). Only study.db says which runs are done, so neither
  * transport must deliver exactly once, and a study can continue over the other.
  */
-#ifndef GN_REMOTE_JOB_DISPATCH_H
-#define GN_REMOTE_JOB_DISPATCH_H
+#pragma once
 
 #include "remote/job/envelope.h"
 #include "remote/job/execute.h"
@@ -103,5 +102,3 @@ int gn_dispatch_store_answer(struct gn_job_dispatcher *d, const char *answer, si
 /* Store the @logs (@n bytes, produced by gn_job_run()) of the failed @run in the study directory, and tell
  * the user where they are. A failure only causes a warning. */
 void gn_dispatch_store_logs(const struct gn_job_dispatcher *d, uint32_t run, const char *logs, size_t n);
-
-#endif

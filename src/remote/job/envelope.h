@@ -4,8 +4,7 @@
  * JSON header on one line, followed by the contents of the files that the header lists. See MESSAGES in
  * gossipnet-queue(7).
  */
-#ifndef GN_REMOTE_JOB_ENVELOPE_H
-#define GN_REMOTE_JOB_ENVELOPE_H
+#pragma once
 
 #include "util/buffer.h"
 #include "util/err.h"
@@ -64,5 +63,3 @@ int gn_envelope_open(const char *bytes, size_t n, struct gn_envelope *ret, struc
  * Return: 0; -EBADMSG if a file does not match its hash in the message header; another -Exxx. */
 int gn_envelope_unpack(const struct gn_envelope *p, const char *root, struct gn_err *err);
 void gn_envelope_done(struct gn_envelope *p);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes a job from another machine in a child process and a temporary directory. The job must come from
  * the same build, because two builds with one version number may produce different results. */
-#ifndef GN_REMOTE_JOB_EXECUTE_H
-#define GN_REMOTE_JOB_EXECUTE_H
+#pragma once
 
 #include "remote/job/images.h"
 #include "util/buffer.h"
@@ -49,5 +48,3 @@ enum gn_job_result {
  */
 enum gn_job_result gn_job_run(const struct gn_job_options *o, const char *job, size_t n,
 			      struct gn_buffer *ret, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * node, and "layers" the size of each layer's archive by its digest. The job's process requests the layers
  * that its cache lacks from its parent, which reads them from the transport.
  */
-#ifndef GN_REMOTE_JOB_IMAGES_H
-#define GN_REMOTE_JOB_IMAGES_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/buffer.h"
@@ -34,5 +33,3 @@ int gn_job_receive_images(const struct gn_topology *t, const json_t *head, int p
  * error of @source. */
 int gn_job_serve_layers(const struct gn_layer_source *source, int child, const struct gn_cancel_check *cancel,
 			struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * needs to run it. Every transport carries the same format. The worker unpacks the files below a directory
  * that stands for "/", so the paths in the topology need no rewriting.
  */
-#ifndef GN_REMOTE_JOB_JOB_H
-#define GN_REMOTE_JOB_JOB_H
+#pragma once
 
 #include "remote/job/envelope.h"
 #include "store/directory.h"
@@ -56,5 +55,3 @@ int gn_job_unpack_result(const struct gn_envelope *answer, const char *directory
 
 /* Like gn_job_unpack_result(), for a directory that gn_result_dir_create() has just created. */
 int gn_job_unpack_into(const struct gn_envelope *answer, const struct gn_result_dir *f, struct gn_err *err);
-
-#endif

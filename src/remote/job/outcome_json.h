@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* JSON encoding of a run's outcome (the metrics that a study stores) and of the trials of a hunt, for
  * transfer between machines. Numbers survive the round trip exactly. */
-#ifndef GN_REMOTE_JOB_OUTCOME_JSON_H
-#define GN_REMOTE_JOB_OUTCOME_JSON_H
+#pragma once
 
 #include <jansson.h>
 
@@ -28,5 +27,3 @@ json_t *gn_trial_outcome_to_json(const struct gn_trial_outcome *o);
 
 /* Decode a worker's outcome for a subject with @n_properties. Return: false if @json is malformed. */
 bool gn_trial_outcome_from_json(json_t *json, uint32_t n_properties, struct gn_trial_outcome *ret);
-
-#endif

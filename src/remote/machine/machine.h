@@ -4,8 +4,7 @@
  * it: its login, its batch scheduler, and a rate limit, because login nodes lock out clients that connect
  * too often.
  */
-#ifndef GN_REMOTE_MACHINE_MACHINE_H
-#define GN_REMOTE_MACHINE_MACHINE_H
+#pragma once
 
 #include "config/keys.h"
 #include "util/loop.h"
@@ -112,5 +111,3 @@ const char *gn_machine_name_error(const char *word);
 /* Return the local path that the YAML value @f names, with ~/ expanded and relative paths resolved against
  * the YAML file; NULL if the key is absent. */
 const char *gn_machine_file(struct gn_yaml_reader *r, const struct gn_field *f);
-
-#endif

@@ -8,8 +8,7 @@
  * The ID of a job that Slurm sent to a named cluster has the form NUMBER;CLUSTER, because job numbers are
  * unique only within a cluster.
  */
-#ifndef GN_REMOTE_MACHINE_SCHEDULER_H
-#define GN_REMOTE_MACHINE_SCHEDULER_H
+#pragma once
 
 #include "remote/machine/shell.h"
 
@@ -91,5 +90,3 @@ int64_t gn_walltime_parse(const char *text);
 #define GN_WALLTIME_TEXT 32
 /* Format @seconds as HH:MM:SS, the syntax of a batch job's time limit (walltime). Return: @buf. */
 const char *gn_walltime_text(int64_t seconds, char buf[GN_WALLTIME_TEXT]);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Running /bin/sh scripts on a local or remote machine, regardless of the user's login shell and of
  * anything that its startup files print. */
-#ifndef GN_REMOTE_MACHINE_SHELL_H
-#define GN_REMOTE_MACHINE_SHELL_H
+#pragma once
 
 #include "remote/machine/machine.h"
 #include "util/arena.h"
@@ -72,5 +71,3 @@ void gn_shell_call_done(struct gn_shell_call *c);
 /* Collapse @text, the output of a command, in place into one printable line for an error message. Return:
  * at most the last 600 bytes of that line. */
 const char *gn_shell_one_line(char *text);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The client behind `gossipnet rpc`: builds a request from command-line arguments, sends it through the
  * broker to a proxy, and waits for the reply. */
-#ifndef GN_REMOTE_PROXY_CLIENT_H
-#define GN_REMOTE_PROXY_CLIENT_H
+#pragma once
 
 #include <jansson.h>
 
@@ -39,5 +38,3 @@ struct gn_rpc_request {
  * reached no proxy; -ETIMEDOUT if there is no reply, in which case the request may still be executed.
  */
 int gn_rpc_call(struct gn_broker *b, const struct gn_rpc_request *q, json_t **ret, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * machines, with their arguments and results in JSON. They are compatible with mproxy, the machine proxy
  * of the VESTEC project.
  */
-#ifndef GN_REMOTE_PROXY_METHODS_H
-#define GN_REMOTE_PROXY_METHODS_H
+#pragma once
 
 #include <jansson.h>
 #include <limits.h>
@@ -93,5 +92,3 @@ int gn_remote_call(struct gn_remote *remote, const struct gn_rpc_method *method,
 /* Check that a machine's @name can be used in the AMQP routing key MACHINE.METHOD of an RPC request.
  * Return: NULL if it can, otherwise a phrase that describes the problem, for an error message. */
 const char *gn_rpc_machine_error(const char *name);
-
-#endif

@@ -2,8 +2,7 @@
 /* The RPC proxy, a daemon that executes requests from an AMQP broker on remote machines, and its
  * configuration. Each machine has its own process and broker connection, so a slow machine does not delay the
  * others. */
-#ifndef GN_REMOTE_PROXY_PROXY_H
-#define GN_REMOTE_PROXY_PROXY_H
+#pragma once
 
 #include "config/diagnostics.h"
 #include "remote/amqp/broker.h"
@@ -49,5 +48,3 @@ void gn_proxy_config_done(struct gn_proxy_config *c);
  * for one of the machines cannot be served.
  */
 int gn_proxy_run(const struct gn_proxy_config *c, struct gn_err *err);
-
-#endif

@@ -6,8 +6,7 @@
  * RabbitMQ 4 limits a message to 16 MiB by default, so large data travels as a series of chunks. They wait
  * in a queue of their own, and the message carries only a reference to it (the claim check pattern).
  */
-#ifndef GN_REMOTE_QUEUE_MESSAGES_H
-#define GN_REMOTE_QUEUE_MESSAGES_H
+#pragma once
 
 #include <string.h>
 
@@ -138,5 +137,3 @@ int gn_job_status_send(struct gn_broker *b, const char *queue, const char *id, c
 
 /* Parse a status message, replacing unprintable characters. Return: false if @m is not a status message. */
 bool gn_job_status_parse(const struct gn_amqp_message *m, struct gn_job_status *ret);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Execution of a study (a parameter sweep of many runs) by remote workers that receive the runs from an
  * AMQP broker. */
-#ifndef GN_REMOTE_QUEUE_QUEUED_STUDY_H
-#define GN_REMOTE_QUEUE_QUEUED_STUDY_H
+#pragma once
 
 #include "remote/amqp/broker.h"
 #include "study/execution/work.h"
@@ -17,5 +16,3 @@ struct gn_queue_study_options {
 /* Execute the runs of a study (a parameter sweep) that have no result yet, by sending them to workers
  * through an AMQP broker. The context argument is a struct gn_queue_study_options. */
 gn_study_executor gn_queue_study;
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Single runs that are submitted to a broker and executed by its workers. All state is kept at the broker,
  * so any machine can query a run by its ID. */
-#ifndef GN_REMOTE_QUEUE_SINGLE_H
-#define GN_REMOTE_QUEUE_SINGLE_H
+#pragma once
 
 #include "remote/queue/ticket.h"
 #include "report/report.h"
@@ -48,5 +47,3 @@ static inline bool gn_single_has_logs(const struct gn_job_status *n)
 {
 	return n->state == GN_STATE_FAILED && n->bytes;
 }
-
-#endif

@@ -5,8 +5,7 @@
  * its result, split into chunks. Deleting the result queue cancels the run. Readers put every message
  * back, so that it can be read again.
  */
-#ifndef GN_REMOTE_QUEUE_TICKET_H
-#define GN_REMOTE_QUEUE_TICKET_H
+#pragma once
 
 #include "remote/queue/messages.h"
 
@@ -51,5 +50,3 @@ int gn_ticket_answer(const struct gn_ticket *t, const char *worker, const char *
  */
 int gn_ticket_collect(const struct gn_ticket *t, const struct gn_job_status *done, json_t **ret_request,
 		      struct gn_buffer *ret, struct gn_err *err);
-
-#endif

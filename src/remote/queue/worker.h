@@ -4,8 +4,7 @@
  * simulations and one for live runs. A consumer acknowledges a job only after the broker has confirmed the
  * message that replaces the job: the answer, a requeued copy, or a failure status.
  */
-#ifndef GN_REMOTE_QUEUE_WORKER_H
-#define GN_REMOTE_QUEUE_WORKER_H
+#pragma once
 
 #include "remote/amqp/broker.h"
 
@@ -21,5 +20,3 @@ struct gn_worker_options {
 
 /* Run the worker until it receives a termination signal. Return: the exit status, or -Exxx. */
 int gn_worker_run(const struct gn_worker_options *o, struct gn_err *err);
-
-#endif

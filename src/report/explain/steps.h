@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The steps of an explanation, in their order. Each replaces temporary tables, whose texts are untrusted. */
-#ifndef GN_REPORT_EXPLAIN_STEPS_H
-#define GN_REPORT_EXPLAIN_STEPS_H
+#pragma once
 
 #include "store/reader.h"
 
@@ -28,5 +27,3 @@ int gn_explain_classify_lines(sqlite3 *db, sqlite3 *baseline, struct gn_err *err
  * default if its column `weight` is at most 1. */
 int gn_explain_derive_course(sqlite3 *db, const struct gn_explain_options *o, bool has_baseline,
 			     struct gn_err *err);
-
-#endif

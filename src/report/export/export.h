@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Exporting results in the formats of other tools: CSV, JSON Lines, netviz, Miminet and Jepsen. */
-#ifndef GN_REPORT_EXPORT_EXPORT_H
-#define GN_REPORT_EXPORT_EXPORT_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -39,5 +38,3 @@ int gn_export_miminet(const char *directory, const char *path, struct gn_err *er
 /* Export the history @name of a run in the @form "edn", "json" or "elle". A @path of "-" means standard
  * output. Return: 0 or -Exxx. */
 int gn_export_history(sqlite3 *db, const char *name, const char *form, const char *path, struct gn_err *err);
-
-#endif

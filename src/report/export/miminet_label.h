@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Packet labels, such as "ICMP echo-request", as the Miminet emulator displays them in its animation. */
-#ifndef GN_REPORT_EXPORT_MIMINET_LABEL_H
-#define GN_REPORT_EXPORT_MIMINET_LABEL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -12,5 +11,3 @@ enum { GN_MIMINET_LABEL = 128 };
 /* Write the label of an untrusted Ethernet @frame of @n bytes to @ret, as one or two lines of ASCII.
  * Return: false if Miminet does not display such a packet. */
 bool gn_miminet_label(const uint8_t *frame, size_t n, char ret[GN_MIMINET_LABEL]);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The curves and the plot that compare two runs, or two sets of runs. */
-#ifndef GN_REPORT_PLOT_COMPARISON_H
-#define GN_REPORT_PLOT_COMPARISON_H
+#pragma once
 
 #include "util/err.h"
 
@@ -54,5 +53,3 @@ void gn_compared_curves_done(struct gn_compared_curves *c);
  * Return: 0, -ENODATA if no event spread in one of the runs, or another -Exxx.
  */
 int gn_plot_comparison(const struct gn_comparison_side sides[2], const char *out, struct gn_err *err);
-
-#endif

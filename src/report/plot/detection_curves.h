@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Failure detection curves for plots. For each absence in a run (such as a killed node), a curve gives the
  * fraction of the other nodes that had detected the absence, against the time since it began. */
-#ifndef GN_REPORT_PLOT_DETECTION_CURVES_H
-#define GN_REPORT_PLOT_DETECTION_CURVES_H
+#pragma once
 
 #include "store/curves.h"
 #include "store/membership/replay.h"
@@ -31,5 +30,3 @@ void gn_detection_curves_done(struct gn_detection_curves *c);
 
 /* Return the length of an absence or partition in ns, or INT64_MAX if it lasted until the end of the run. */
 int64_t gn_absence_length(const struct gn_detection *d);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The plots of a run, and the code that all plots share: it builds a gnuplot script and renders it to an SVG,
  * PNG or PDF file or to the terminal. */
-#ifndef GN_REPORT_PLOT_PLOT_H
-#define GN_REPORT_PLOT_PLOT_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -102,5 +101,3 @@ bool gn_plot_prefers_timeline(const char *db);
 /* Draw a timeline of the run in @db, with its injected faults and one bar per scheduled shell command. @g
  * is a plot from gn_plot_begin(), which this function completes and renders. */
 int gn_plot_commands(struct gn_plot_script *g, sqlite3 *db, struct gn_err *err);
-
-#endif

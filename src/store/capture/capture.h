@@ -5,8 +5,7 @@
  * the time since the start. The fractional part of a timestamp therefore equals that of the corresponding
  * time in run.db.
  */
-#ifndef GN_STORE_CAPTURE_CAPTURE_H
-#define GN_STORE_CAPTURE_CAPTURE_H
+#pragma once
 
 #include "store/capture/packet_text.h"
 #include "store/store.h"
@@ -80,5 +79,3 @@ char *gn_capture_missing_warning(const struct gn_capture_counts *counts);
 
 /* Store the capture's packet counts in the table `meta`. */
 void gn_store_capture(struct gn_store *s, const struct gn_capture_counts *counts);
-
-#endif

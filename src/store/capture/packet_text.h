@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Produces a one-line, human-readable summary of a captured packet. The packet's bytes are untrusted. */
-#ifndef GN_STORE_CAPTURE_PACKET_TEXT_H
-#define GN_STORE_CAPTURE_PACKET_TEXT_H
+#pragma once
 
 #include "topo/ethernet.h"
 
@@ -16,5 +15,3 @@ struct gn_packet_text {
 /* Summarize an Ethernet frame, of which @frame holds the first @n bytes. */
 void gn_packet_describe(const struct gn_topology *t, const uint8_t *frame, size_t n,
 			struct gn_packet_text *ret);
-
-#endif

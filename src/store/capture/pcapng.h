@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes and reads pcapng, Wireshark's capture file format (draft-ietf-opsawg-pcapng). Only complete
  * blocks are passed to write(), so the file remains valid if the process is killed. */
-#ifndef GN_STORE_CAPTURE_PCAPNG_H
-#define GN_STORE_CAPTURE_PCAPNG_H
+#pragma once
 
 #include "topo/addresses.h"
 
@@ -50,5 +49,3 @@ int gn_pcapng_flush(struct gn_pcapng *p);
  * the file is truncated or was written by another program; or the first nonzero result of @take.
  */
 int gn_pcapng_read(FILE *f, int (*take)(void *context, const struct gn_pcapng_packet *p), void *context);
-
-#endif

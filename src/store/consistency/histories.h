@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The operations of one history of a run, read into memory for the checkers and for export. */
-#ifndef GN_STORE_CONSISTENCY_HISTORIES_H
-#define GN_STORE_CONSISTENCY_HISTORIES_H
+#pragma once
 
 #include "history/history.h"
 #include "store/reader.h"
@@ -31,5 +30,3 @@ void gn_past_history_done(struct gn_past_history *p);
 
 /* Insert the rows of the tables consistency, anomaly, witness and read_impact. */
 int gn_derive_consistency(sqlite3 *db, struct gn_err *err);
-
-#endif

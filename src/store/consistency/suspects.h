@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Which of the related faults can have caused wrong or lost data. */
-#ifndef GN_STORE_CONSISTENCY_SUSPECTS_H
-#define GN_STORE_CONSISTENCY_SUSPECTS_H
+#pragma once
 
 #include "store/service/faults.h"
 
@@ -24,5 +23,3 @@ bool gn_is_suspect(const struct gn_recorded_faults *f, const struct gn_suspects 
  * or NULL if the records do not decide. */
 const struct gn_recorded_fault *gn_cause_of_loss(const struct gn_recorded_faults *f, int64_t target,
 						 int64_t sent, int64_t last);
-
-#endif

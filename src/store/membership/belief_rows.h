@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes the membership tables of run.db: `belief`, `presence`, `detection` and `false_alarm`. Nodes are
  * given as node IDs, and times in ns since the start of the run. */
-#ifndef GN_STORE_MEMBERSHIP_BELIEF_ROWS_H
-#define GN_STORE_MEMBERSHIP_BELIEF_ROWS_H
+#pragma once
 
 #include "store/membership/beliefs.h"
 #include "store/store.h"
@@ -28,5 +27,3 @@ void gn_store_presence(struct gn_store *s, uint32_t node, gn_time t, enum gn_mem
 /* At the end of a run, write the tables `detection` and `false_alarm`, and the membership totals in
  * `node_stat` and `meta`. */
 void gn_store_detections(struct gn_store *s, const struct gn_topology *t, const struct gn_beliefs *b);
-
-#endif

@@ -16,8 +16,7 @@
  * again. Restarted members forget incarnation numbers and use them again, so a member's own finding is also
  * new, whatever its incarnation, if no running member still holds a left-over suspicion.
  */
-#ifndef GN_STORE_MEMBERSHIP_BELIEFS_H
-#define GN_STORE_MEMBERSHIP_BELIEFS_H
+#pragma once
 
 #include "gossipnet/protocol.h"
 #include "util/err.h"
@@ -131,5 +130,3 @@ const struct gn_detection *gn_beliefs_detections(const struct gn_beliefs *b, siz
 /* Return the array of the *@ret_n false alarms, in order of start time. Recording any further change in @b
  * invalidates the array. */
 const struct gn_false_alarm *gn_beliefs_false_alarms(const struct gn_beliefs *b, size_t *ret_n);
-
-#endif

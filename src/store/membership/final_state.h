@@ -4,8 +4,7 @@
  * simulation and a live run both call this module at their end, while they still know the state of each
  * member, so the outcome does not depend on how much the run logs.
  */
-#ifndef GN_STORE_MEMBERSHIP_FINAL_STATE_H
-#define GN_STORE_MEMBERSHIP_FINAL_STATE_H
+#pragma once
 
 #include "store/judgment.h"
 #include "store/membership/beliefs.h"
@@ -36,5 +35,3 @@ void gn_record_judgment(struct gn_store *store, enum gn_eventual e, const struct
 
 /* Add to @j what the run recorded about the property @e. */
 void gn_judge_recorded(sqlite3 *db, enum gn_eventual e, struct gn_judgment *j);
-
-#endif

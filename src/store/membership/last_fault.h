@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds the last start or end of a fault that concerns the gossip members. The final stretch of the check
  * `eventually: agreed` depends on that time, so a fault on an unrelated node must not move it. */
-#ifndef GN_STORE_MEMBERSHIP_LAST_FAULT_H
-#define GN_STORE_MEMBERSHIP_LAST_FAULT_H
+#pragma once
 
 #include "topo/schedule/active_faults.h"
 
@@ -26,5 +25,3 @@ void gn_last_fault_on_node(struct gn_last_fault *l, const struct gn_action *a, u
 /* The same for an action on links, paths or cuts, which has been applied to @active. */
 void gn_last_fault_on_network(struct gn_last_fault *l, const struct gn_action *a,
 			      const struct gn_active_faults *active, gn_time at);
-
-#endif

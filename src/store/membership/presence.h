@@ -4,8 +4,7 @@
  * partition. Live runs and simulations use it to write the table `presence` and to evaluate the failure
  * detector (beliefs.h).
  */
-#ifndef GN_STORE_MEMBERSHIP_PRESENCE_H
-#define GN_STORE_MEMBERSHIP_PRESENCE_H
+#pragma once
 
 #include "store/membership/beliefs.h"
 #include "store/store.h"
@@ -48,5 +47,3 @@ void gn_presence_act(struct gn_presence *p, const struct gn_active_faults *f, co
 /* Recompute which members can reach each other under the active faults @f, and record any change at time
  * @t. Call this after any fault action; @f may be NULL if only the states of members have changed. */
 void gn_presence_repartition(struct gn_presence *p, const struct gn_active_faults *f, gn_time t);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Replays the membership history of a run from its run.db in time order, to reconstruct the members'
  * beliefs and true states at any moment. */
-#ifndef GN_STORE_MEMBERSHIP_REPLAY_H
-#define GN_STORE_MEMBERSHIP_REPLAY_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -38,5 +37,3 @@ int gn_replay_begin(sqlite3 *db, gn_time until, struct gn_replay *ret, struct gn
 bool gn_replay_step(struct gn_replay *r, int *failed, struct gn_err *err);
 
 void gn_replay_done(struct gn_replay *r);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Which of the related faults can have caused a client's symptom. */
-#ifndef GN_STORE_SERVICE_CAUSES_H
-#define GN_STORE_SERVICE_CAUSES_H
+#pragma once
 
 #include "store/service/faults.h"
 
@@ -21,5 +20,3 @@ struct gn_causes {
 
 void gn_causes_find(const struct gn_recorded_faults *f, const struct gn_past_client *c,
 		    const struct gn_symptom *s, struct gn_causes *ret);
-
-#endif

@@ -4,8 +4,7 @@
  * to a client or a state. An analysis sees only the related faults, so the others cannot change its result.
  * They are selected from the recorded traffic, so no rule needs an exception for an idle host.
  */
-#ifndef GN_STORE_SERVICE_FAULTS_H
-#define GN_STORE_SERVICE_FAULTS_H
+#pragma once
 
 #include "store/service/requests.h"
 
@@ -89,5 +88,3 @@ bool gn_fault_is_covered(const struct gn_recorded_faults *f, const struct gn_rec
 
 /* Return the title of a fault that separates two related nodes at the end of the run, or NULL. */
 const char *gn_lasting_division(const struct gn_recorded_faults *f);
-
-#endif

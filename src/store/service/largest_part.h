@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Determines which nodes can be expected to agree at a given time: those that are running and that the
  * separations of that time leave in the largest part. */
-#ifndef GN_STORE_SERVICE_LARGEST_PART_H
-#define GN_STORE_SERVICE_LARGEST_PART_H
+#pragma once
 
 #include "store/service/state_history.h"
 
@@ -16,5 +15,3 @@ struct gn_largest_part *gn_largest_part_free(struct gn_largest_part *p);
  * measured by their running nodes; of two equal parts, the one with a leader, or else with the earlier node,
  * is chosen. The array is valid until the next call. */
 const bool *gn_largest_part_before(struct gn_largest_part *p, int64_t t);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The definition of a client's outage; see gossipnet-service(7). */
-#ifndef GN_STORE_SERVICE_OUTAGES_H
-#define GN_STORE_SERVICE_OUTAGES_H
+#pragma once
 
 #include "store/service/causes.h"
 
@@ -29,5 +28,3 @@ int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faul
 
 /* Insert the rows of the tables client_total, outage, candidate and impact. */
 int gn_derive_outages(sqlite3 *db, struct gn_err *err);
-
-#endif

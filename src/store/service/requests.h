@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The requests of one client of a run, read into memory for analysis. */
-#ifndef GN_STORE_SERVICE_REQUESTS_H
-#define GN_STORE_SERVICE_REQUESTS_H
+#pragma once
 
 #include "store/reader.h"
 
@@ -93,5 +92,3 @@ void gn_sort_times(int64_t *values, size_t n);
 int64_t gn_lower_median(int64_t *values, size_t n);
 
 enum { GN_P50 = 500000, GN_P99 = 990000 };
-
-#endif

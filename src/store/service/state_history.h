@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The history of one named state in all nodes that have it, as read from run.db. agreement.c and leadership.c
  * analyze it. Times are in ns since the start of the run. */
-#ifndef GN_STORE_SERVICE_STATE_HISTORY_H
-#define GN_STORE_SERVICE_STATE_HISTORY_H
+#pragma once
 
 #include "store/judgment.h"
 #include "store/service/faults.h"
@@ -75,5 +74,3 @@ typedef int gn_state_visitor(sqlite3 *db, const struct gn_state_history *h, void
 /* Call @visit for the state that is called @name, or for each state if @name is NULL. */
 int gn_states_visit(sqlite3 *db, const char *name, gn_state_visitor *visit, void *context,
 		    struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Tests whether the live and simulated runs of the same point have the same distribution. */
-#ifndef GN_STUDY_ANALYSIS_AGREEMENT_H
-#define GN_STUDY_ANALYSIS_AGREEMENT_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -12,5 +11,3 @@
  *
  * Two series may share a label, and two points of a series may have the same number of members. */
 int gn_study_compare_backends(sqlite3 *db, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Directs the analysis of a study: has growth.h, agreement.h and estimates.h fill the analysis tables of
  * study.db, and reports.h present them. */
-#ifndef GN_STUDY_ANALYSIS_ANALYSIS_H
-#define GN_STUDY_ANALYSIS_ANALYSIS_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -28,5 +27,3 @@ int gn_study_html_from_dir(const char *dir, const char *out, struct gn_err *err)
 
 /* Print the conclusions of the analyzed study in the directory @dir as plain text. Return: 0 or -Exxx. */
 int gn_study_print_conclusions(const char *dir, FILE *f, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Computes the mean coverage curve (informed nodes over time) for each cluster size of a study's series. */
-#ifndef GN_STUDY_ANALYSIS_COVERAGE_H
-#define GN_STUDY_ANALYSIS_COVERAGE_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -18,5 +17,3 @@ typedef void gn_coverage_of_size(void *context, int64_t n, double end,
  * nodes over time, and pass that curve to @each. The sizes come in ascending order. Return: 0 or -Exxx. */
 int gn_study_coverage(sqlite3 *db, int64_t series, gn_coverage_of_size *each, void *context,
 		      struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Estimates the mean of each metric for each parameter combination of a study, and tests pairs of
  * combinations for significant differences. */
-#ifndef GN_STUDY_ANALYSIS_ESTIMATES_H
-#define GN_STUDY_ANALYSIS_ESTIMATES_H
+#pragma once
 
 #include "store/reader.h"
 
@@ -19,5 +18,3 @@ int gn_study_estimate(sqlite3 *db, struct gn_err *err);
 
 /* Round @x to nine digits, so that study.db does not depend on the math library. NAN is stored as NULL. */
 struct gn_value gn_rounded(double x);
-
-#endif

@@ -7,8 +7,7 @@
  * The Box-Cox family a + b (L^lambda - 1) / lambda contains all three, at lambda = 1, 1/2 and 0 (Box and
  * Cox, J. R. Stat. Soc. B 26, 1964).
  */
-#ifndef GN_STUDY_ANALYSIS_FIT_H
-#define GN_STUDY_ANALYSIS_FIT_H
+#pragma once
 
 #include "study/statistics.h"
 #include "util/err.h"
@@ -94,5 +93,3 @@ double gn_lambda_error(const struct gn_point *points, const struct gn_range *who
  * computed as if one run had differed by one round.
  */
 void gn_point_measure(struct gn_point *p);
-
-#endif

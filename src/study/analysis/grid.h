@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The parameter grid of a study as loaded from study.db: its parameter combinations, called points, and
  * the settings that distinguish them. */
-#ifndef GN_STUDY_ANALYSIS_GRID_H
-#define GN_STUDY_ANALYSIS_GRID_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -61,5 +60,3 @@ struct gn_grid_point *gn_grid_find(const struct gn_grid *g, int64_t id);
  * enough sizes to plot them as a curve.
  */
 bool gn_grid_compares(const struct gn_grid *g, const struct gn_grid_point *a, const struct gn_grid_point *b);
-
-#endif

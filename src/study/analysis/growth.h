@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Analyzes how the dissemination time of a series grows with the cluster size: chooses the sizes to fit,
  * and stores the fits (fit.h), their verdict (verdict.h) and any advice in study.db. */
-#ifndef GN_STUDY_ANALYSIS_GROWTH_H
-#define GN_STUDY_ANALYSIS_GROWTH_H
+#pragma once
 
 #include <sqlite3.h>
 
@@ -10,5 +9,3 @@
 
 /* @study_runs is the number of runs in the whole study. */
 int gn_study_analyze_growth(sqlite3 *db, int64_t series, int64_t study_runs, struct gn_err *err);
-
-#endif

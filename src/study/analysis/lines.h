@@ -4,8 +4,7 @@
  * axis is a varied topology key or the number of members. If neither is suitable, the combinations are
  * shown side by side as categories.
  */
-#ifndef GN_STUDY_ANALYSIS_LINES_H
-#define GN_STUDY_ANALYSIS_LINES_H
+#pragma once
 
 #include "study/analysis/grid.h"
 
@@ -33,5 +32,3 @@ enum { GN_LINES_MAX = 24 }; /* maximum number of lines in a plot */
 /* Choose the line plots for a study's parameter grid @g, normally one per varied key. Return: an array of
  * *@ret_n layouts, which @g owns. */
 struct gn_lines *gn_lines_find(struct gn_grid *g, size_t *ret_n);
-
-#endif

@@ -4,8 +4,7 @@
  * study.db, and the named values in the table `metric`. In the analysis tables, a metric is called a
  * "quantity".
  */
-#ifndef GN_STUDY_ANALYSIS_METRICS_H
-#define GN_STUDY_ANALYSIS_METRICS_H
+#pragma once
 
 #include "metrics/metrics.h"
 #include "study/tables.h"
@@ -37,5 +36,3 @@ static inline double gn_metric_display_value(const struct gn_study_metric *q, do
 {
 	return q->is_time ? value / 1e9 : value;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The reports, tables and plots of an analyzed study. Each function returns 0 or -Exxx. */
-#ifndef GN_STUDY_ANALYSIS_REPORTS_H
-#define GN_STUDY_ANALYSIS_REPORTS_H
+#pragma once
 
 #include "study/analysis/lines.h"
 #include "study/analysis/metrics.h"
@@ -38,5 +37,3 @@ int gn_study_html(const struct gn_analyzed_study *s, const char *out, struct gn_
 
 /* Draw the plots into @dir/figures. Fails with -ENOENT if gnuplot is missing. */
 int gn_study_draw(const struct gn_analyzed_study *s, const char *dir, struct gn_err *err);
-
-#endif

@@ -17,8 +17,7 @@
  * - The verdict can be log log N or sqrt(log N) only if log N is refuted and lambda does not rise.
  * - If the times grow with N by no more than two standard errors, no growth law is chosen.
  */
-#ifndef GN_STUDY_ANALYSIS_VERDICT_H
-#define GN_STUDY_ANALYSIS_VERDICT_H
+#pragma once
 
 #include "study/analysis/fit.h"
 
@@ -57,5 +56,3 @@ struct gn_advice gn_growth_advice(const struct gn_point *points, const struct gn
 
 /* Return the name of the verdict: "log N", "sqrt(log N)", "log log N" or "undecided". */
 const char *gn_verdict_name(const struct gn_verdict *v);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Tests whether two results, or two sets of results, differ significantly. Each metric is compared with
  * the two-sample Kolmogorov-Smirnov test. */
-#ifndef GN_STUDY_COMPARE_COMPARISON_H
-#define GN_STUDY_COMPARE_COMPARISON_H
+#pragma once
 
 #include "metrics/totals.h"
 #include "report/format.h"
@@ -120,5 +119,3 @@ const char *gn_comparison_value_text(char out[GN_NUMBER_MAX], bool is_time, doub
 
 /* Print the notes that explain how to read the comparison table. */
 void gn_comparison_print_notes(const struct gn_comparison *c, FILE *f);
-
-#endif

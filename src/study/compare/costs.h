@@ -11,8 +11,7 @@
  * therefore computed twice, with the values that are best and worst for B. If the two verdicts disagree,
  * the metric cannot be judged. tests/bench/gate.sh measures the error rates.
  */
-#ifndef GN_STUDY_COMPARE_COSTS_H
-#define GN_STUDY_COMPARE_COSTS_H
+#pragma once
 
 #include "study/compare/comparison.h"
 #include "study/interval.h"
@@ -125,5 +124,3 @@ enum { GN_COSTS_WORSE = 640 };
  */
 int gn_costs_judge(const struct gn_cost_changes *changes, const struct gn_cost_limits *l, FILE *f,
 		   char ret_worse[GN_COSTS_WORSE], struct gn_err *err);
-
-#endif

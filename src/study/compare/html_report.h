@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The HTML report of a comparison of two results. The embedded data is documented in gossipnet-view(7),
  * section COMPARISONS. */
-#ifndef GN_STUDY_COMPARE_HTML_REPORT_H
-#define GN_STUDY_COMPARE_HTML_REPORT_H
+#pragma once
 
 #include "study/compare/costs.h"
 
@@ -16,5 +15,3 @@
  */
 int gn_comparison_html(const struct gn_comparison *c, const struct gn_cost_changes *changes,
 		       const struct gn_cost_limits *limits, const char *out, struct gn_err *err);
-
-#endif

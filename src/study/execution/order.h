@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses the order in which a study executes its runs. */
-#ifndef GN_STUDY_EXECUTION_ORDER_H
-#define GN_STUDY_EXECUTION_ORDER_H
+#pragma once
 
 #include "study/plan.h"
 
@@ -25,5 +24,3 @@ struct gn_study_order gn_study_order_runs(const struct gn_study_plan *p, const u
 
 /* Estimate the relative cost of a simulation: its number of members plus a fixed overhead. */
 uint64_t gn_study_work_of(const struct gn_study_plan *p, uint32_t run);
-
-#endif

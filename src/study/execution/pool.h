@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Distributes the runs of a study or a hunt over local worker processes. A worker receives one request at
  * a time over a socket, for a run or for a study's final analysis, and dies with its parent. */
-#ifndef GN_STUDY_EXECUTION_POOL_H
-#define GN_STUDY_EXECUTION_POOL_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -39,5 +38,3 @@ enum { GN_STUDY_WORKERS_MAX = 256 };
  * Return: enum gn_study_ending or -Exxx. */
 int gn_study_run_locally(struct gn_study_worker *workers, uint32_t n, struct gn_study_work *w,
 			 struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs a study (a parameter sweep): executes the runs that are not done yet, locally or remotely, stores
  * their outcomes in study.db and analyzes them. */
-#ifndef GN_STUDY_EXECUTION_RUNNER_H
-#define GN_STUDY_EXECUTION_RUNNER_H
+#pragma once
 
 #include "study/execution/work.h"
 
@@ -37,5 +36,3 @@ struct gn_study_options {
  * run failed.
  */
 int gn_study_run(const struct gn_study_options *o, uint32_t *ret_done, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The interface between a study and the executor that performs its remaining runs: the local CPU cores, a
  * job queue or an HPC cluster. A hunt presents each batch of its trials as a study with one point. */
-#ifndef GN_STUDY_EXECUTION_WORK_H
-#define GN_STUDY_EXECUTION_WORK_H
+#pragma once
 
 #include "study/execution/order.h"
 #include "study/outcome.h"
@@ -60,5 +59,3 @@ static inline bool gn_study_should_continue(void *work)
 
 	return w->type->should_continue(w);
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Internal state and steps of the code that computes each node's interfaces, addresses, routes and
  * services (see ethernet.h) from a topology file that uses ordinary Ethernet LANs (`lan: ethernet`). */
-#ifndef GN_TOPO_ETHERNET_PLANNING_H
-#define GN_TOPO_ETHERNET_PLANNING_H
+#pragma once
 
 #include "config/network_keys.h"
 #include "topo/plan/planning.h"
@@ -139,5 +138,3 @@ static inline const char *gn_eth_name(const struct gn_eth_planner *ep, uint32_t 
 {
 	return ep->p->nodes[node].name;
 }
-
-#endif

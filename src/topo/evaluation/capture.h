@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans a packet capture that starts during a run. */
-#ifndef GN_TOPO_EVALUATION_CAPTURE_H
-#define GN_TOPO_EVALUATION_CAPTURE_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/arena.h"
@@ -20,5 +19,3 @@ struct gn_owned_capture_plan {
  */
 int gn_topology_plan_capture(const struct gn_topology *t, const char *text, struct gn_owned_capture_plan *ret,
 			     struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The planning steps for how a run is evaluated: resource usage, captures, checks and hunts; see
  * plan/planning.h. */
-#ifndef GN_TOPO_EVALUATION_EVALUATION_H
-#define GN_TOPO_EVALUATION_EVALUATION_H
+#pragma once
 
 #include "topo/plan/planning.h"
 
@@ -13,5 +12,3 @@ int gn_planning_hunt(struct gn_planning *p);
 
 int gn_planning_capture(struct gn_planning *p); /* `capture:` */
 int gn_planning_checks(struct gn_planning *p);	/* `checks:` */
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The planning steps for `gossip:` and `events:`; see plan/planning.h. */
-#ifndef GN_TOPO_GOSSIP_GOSSIP_H
-#define GN_TOPO_GOSSIP_GOSSIP_H
+#pragma once
 
 #include "topo/plan/planning.h"
 
@@ -30,5 +29,3 @@ void gn_overlay_check_values(struct gn_planning *p);
 /* Return the default value of the gossip overlay parameter named @key, such as "degree", or 0 if the
  * parameter has no default. */
 uint64_t gn_overlay_default(const struct gn_planning *p, const char *key);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The planning steps that create nodes and links; see plan/planning.h. */
-#ifndef GN_TOPO_LAYOUT_LAYOUT_H
-#define GN_TOPO_LAYOUT_LAYOUT_H
+#pragma once
 
 #include "config/network_keys.h"
 #include "topo/networks.h"
@@ -91,5 +90,3 @@ bool gn_planning_defer_access(struct gn_planning *p, const struct gn_raw_link *l
 
 /* Validate and copy the names in @f. */
 const char *const *gn_planning_aliases(struct gn_planning *p, const struct gn_field *f);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Lookup and listing of the example topologies and studies that ship with gossipnet. Users can refer to an
  * example by its name, without a path. */
-#ifndef GN_TOPO_LOAD_EXAMPLES_H
-#define GN_TOPO_LOAD_EXAMPLES_H
+#pragma once
 
 #include "util/err.h"
 
@@ -23,5 +22,3 @@ void gn_examples_print(const char *suffix, FILE *f);
 /* Print the names of the example files shipped with gossipnet that end in @suffix to standard output, one
  * per line. */
 void gn_examples_print_names(const char *suffix);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Enumeration and hashing of the local files and directories that a topology depends on. */
-#ifndef GN_TOPO_LOAD_INPUTS_H
-#define GN_TOPO_LOAD_INPUTS_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/sha256.h"
@@ -26,5 +25,3 @@ bool gn_topology_has_plugin(const struct gn_topology *t);
 /* Compute a SHA-256 digest of everything that determines a simulation's result: the topology, the seed,
  * the input files and the gossipnet version. Return 0 or -errno. */
 int gn_topology_digest(const struct gn_topology *t, struct gn_sha256 *ret);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The topology loader, which parses and validates a topology file and computes the complete description of
  * the network (nodes, links, addresses, routes and schedule). Its only I/O is reading files. */
-#ifndef GN_TOPO_LOAD_LOAD_H
-#define GN_TOPO_LOAD_LOAD_H
+#pragma once
 
 #include "topo/evaluation/capture.h"
 #include "topo/plan/options.h"
@@ -79,5 +78,3 @@ struct gn_planning;
 
 /* Make all paths absolute, so that the resolved topology refers to the same files wherever it is stored. */
 void gn_make_paths_absolute(struct gn_planning *p);
-
-#endif

@@ -4,8 +4,7 @@
  * from the student's file: the file cannot run programs, read other files, or influence when and how it is
  * checked. Settings with errors are dropped so that the rest of the network can still earn points.
  */
-#ifndef GN_TOPO_LOAD_SUBMISSION_H
-#define GN_TOPO_LOAD_SUBMISSION_H
+#pragma once
 
 #include "topo/load/load.h"
 
@@ -23,5 +22,3 @@ struct gn_submission {
  */
 int gn_submission_load(const struct gn_load_options *o, const char *tasks, struct gn_submission *ret);
 void gn_submission_done(struct gn_submission *s);
-
-#endif

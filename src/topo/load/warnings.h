@@ -3,8 +3,7 @@
  * Warnings about a valid topology that may not behave as its author expects: blocked links, ineffective
  * correlations, the backlog and origin of events, partitions, and unsupported keys.
  */
-#ifndef GN_TOPO_LOAD_WARNINGS_H
-#define GN_TOPO_LOAD_WARNINGS_H
+#pragma once
 
 #include "config/key_support.h"
 #include "topo/schedule/partitions.h"
@@ -64,5 +63,3 @@ const char *gn_ignored_key_warning(const struct gn_topology *t, enum gn_backend 
 
 /* Return 0, or -EINVAL with the reason in @err if the topology has a key that @backend rejects. */
 int gn_check_rejected_keys(const struct gn_topology *t, enum gn_backend backend, struct gn_err *err);
-
-#endif

@@ -3,8 +3,7 @@
  * Assigns the nodes of a distributed run to machines. Every process has the whole plan, and the placement
  * only says which nodes it builds, so addresses, routes, peers and random numbers are those of a local run.
  */
-#ifndef GN_TOPO_MACHINES_PLACEMENT_H
-#define GN_TOPO_MACHINES_PLACEMENT_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -37,5 +36,3 @@ void gn_placement_crossings(const struct gn_topology *t, struct gn_crossing *ret
 
 /* Print the nodes of each machine and the links that cross. */
 void gn_placement_print(const struct gn_topology *t, FILE *out);
-
-#endif

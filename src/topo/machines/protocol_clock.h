@@ -3,8 +3,7 @@
  * The clock that gossip protocols see in a live run. A protocol may compare its own time with that in a
  * peer's datagram, so the machines of a distributed run shift their clocks to agree at the start of the run.
  */
-#ifndef GN_TOPO_MACHINES_PROTOCOL_CLOCK_H
-#define GN_TOPO_MACHINES_PROTOCOL_CLOCK_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -20,5 +19,3 @@ static inline gn_time gn_earliest_publication(const struct gn_topology *t, gn_ti
 {
 	return t->placement ? at - GN_MIN(at, 100 * GN_MSEC + at / 1000) : at;
 }
-
-#endif

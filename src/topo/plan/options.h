@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* What the caller of gn_topology_load() can choose: overrides, limits and hooks. */
-#ifndef GN_TOPO_PLAN_OPTIONS_H
-#define GN_TOPO_PLAN_OPTIONS_H
+#pragma once
 
 #include "config/yaml.h"
 #include "topo/topology.h"
@@ -67,5 +66,3 @@ struct gn_load_options {
 
 /* Return the size limits that gn_topology_load() enforces. */
 const struct gn_limits *gn_limits_default(void);
-
-#endif

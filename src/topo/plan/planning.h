@@ -6,8 +6,7 @@
  * declares its steps, and the table in load/load.c defines their order. A step adds input errors to
  * @p->diag and returns 0, -ENOMEM, or -E2BIG if a size limit is exceeded.
  */
-#ifndef GN_TOPO_PLAN_PLANNING_H
-#define GN_TOPO_PLAN_PLANNING_H
+#pragma once
 
 #include "topo/names.h"
 #include "config/decode.h"
@@ -162,5 +161,3 @@ static inline void *gn_planning_array(struct gn_planning *p, size_t n, size_t si
 {
 	return gn_arena_alloc(&p->arena, n * size);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The planning steps for what runs in nodes: programs, containers and clients; see plan/planning.h. */
-#ifndef GN_TOPO_PROGRAMS_PROGRAMS_H
-#define GN_TOPO_PROGRAMS_PROGRAMS_H
+#pragma once
 
 #include "config/program_keys.h"
 #include "topo/exchange.h"
@@ -102,5 +101,3 @@ const struct gn_program *gn_planning_upgrade(struct gn_planning *p, const struct
 /* Plan the key `environment` of the entry @n for the commands and drivers in its nodes. Return NULL without
  * that key. */
 const struct gn_program *gn_planning_node_variables(struct gn_planning *p, const struct gn_raw_node *n);
-
-#endif

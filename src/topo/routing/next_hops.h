@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Lists a node's next hop for every destination, as ranges of destinations in address order. */
-#ifndef GN_TOPO_ROUTING_NEXT_HOPS_H
-#define GN_TOPO_ROUTING_NEXT_HOPS_H
+#pragma once
 
 #include "topo/plan/planning.h"
 #include "topo/topology.h"
@@ -97,5 +96,3 @@ void gn_next_hops_done(struct gn_next_hops *h);
 
 /* List the next hops of @source; see search_block() for a switch. */
 void gn_next_hops_list(struct gn_next_hops *h, uint32_t source);
-
-#endif

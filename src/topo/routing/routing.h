@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The planning steps for LANs, addresses and routes; see plan/planning.h. */
-#ifndef GN_TOPO_ROUTING_ROUTING_H
-#define GN_TOPO_ROUTING_ROUTING_H
+#pragma once
 
 #include "topo/plan/planning.h"
 
@@ -10,5 +9,3 @@ int gn_planning_access(struct gn_planning *p);	 /* `shared:` on switches; skippe
 int gn_planning_lans(struct gn_planning *p);	 /* LANs and their spanning trees */
 int gn_planning_addresses(struct gn_planning *p);
 int gn_planning_routes(struct gn_planning *p);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans a fault that is injected into a running network. */
-#ifndef GN_TOPO_SCHEDULE_ACTIONS_H
-#define GN_TOPO_SCHEDULE_ACTIONS_H
+#pragma once
 
 #include "topo/topology.h"
 #include "util/arena.h"
@@ -42,5 +41,3 @@ void gn_actions_done(struct gn_actions *a);
 
 /* Like gn_shape_beyond_netem(), for the settings of the `set` actions among the @n @actions. */
 const char *gn_actions_beyond_netem(const struct gn_action *actions, uint32_t n);
-
-#endif

@@ -14,8 +14,7 @@
  * while the pause is still active, its new process starts paused.
  * A power loss and a kill are independent too: a restart ends only kills, and power-on only power losses.
  */
-#ifndef GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
-#define GN_TOPO_SCHEDULE_ACTIVE_FAULTS_H
+#pragma once
 
 #include "link/pair_rules.h"
 #include "topo/topology.h"
@@ -202,5 +201,3 @@ bool gn_active_faults_no_carrier(const struct gn_active_faults *f, uint32_t link
  */
 int gn_active_faults_shape(const struct gn_active_faults *f, uint32_t direction, uint32_t fields,
 			   struct gn_shape *ret, struct gn_err *err);
-
-#endif

@@ -12,8 +12,7 @@
  * Two members are adjacent if packets get from one to the other in at least one direction. A running member
  * relays between the members adjacent to it, as it does for indirect probes and gossip.
  */
-#ifndef GN_TOPO_SCHEDULE_COMPONENTS_H
-#define GN_TOPO_SCHEDULE_COMPONENTS_H
+#pragma once
 
 #include "topo/schedule/active_faults.h"
 
@@ -67,5 +66,3 @@ void gn_components_find(struct gn_components *c, const uint8_t *absent, uint32_t
 /* Return whether a message can get from each running member to each other one, directly or through running
  * members. Unlike the components, this considers the direction of a fault. */
 bool gn_components_are_connected(struct gn_components *c, const uint8_t *absent);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Warnings about partitions and cuts that do not separate the nodes that their author expects. */
-#ifndef GN_TOPO_SCHEDULE_PARTITIONS_H
-#define GN_TOPO_SCHEDULE_PARTITIONS_H
+#pragma once
 
 #include "topo/schedule/active_faults.h"
 
@@ -32,5 +31,3 @@ void gn_warn_replaced_partitions(const struct gn_schedule *s);
  * there are such nodes. */
 bool gn_find_reconnected(const struct gn_topology *t, const struct gn_reachability *before,
 			 const struct gn_reachability *after, uint32_t ret[2]);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Internal state of the code that expands each entry of `schedule:` in a topology file into one or more
  * timed actions, such as taking a link down and bringing it up again. */
-#ifndef GN_TOPO_SCHEDULE_SCHEDULE_H
-#define GN_TOPO_SCHEDULE_SCHEDULE_H
+#pragma once
 
 #include "topo/plan/planning.h"
 #include "topo/schedule/actions.h"
@@ -200,5 +199,3 @@ bool gn_planning_has_commands(const struct gn_planning *p);
 /* Set the duration of the run and the condition that ends it early, from the topology keys `duration:` and
  * `until:`. */
 void gn_planning_until(struct gn_planning *p);
-
-#endif

@@ -8,8 +8,7 @@
  * plans the entry again with their names. An entry with a trigger is planned in the same way when the trigger
  * has fired, even if it has no selector.
  */
-#ifndef GN_TOPO_SCHEDULE_SELECTORS_H
-#define GN_TOPO_SCHEDULE_SELECTORS_H
+#pragma once
 
 #include "config/yaml.h"
 #include "topo/regions.h"
@@ -156,5 +155,3 @@ bool gn_schedule_read_selectors(struct gn_schedule *s);
 
 /* Add the stand-in actions, or the command, for one repetition of the entry @s->raw. */
 void gn_schedule_stand_ins(struct gn_schedule *s);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Opens a URL in the web browser of the desktop user, also under sudo. */
-#ifndef GN_UI_WEB_SERVER_BROWSER_H
-#define GN_UI_WEB_SERVER_BROWSER_H
+#pragma once
 
 /*
  * Start a helper process that waits for a URL and opens it in the user's web browser, never as root. Call
@@ -9,5 +8,3 @@
  * display.
  */
 int gn_browser_launcher_start(void);
-
-#endif

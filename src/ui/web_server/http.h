@@ -6,8 +6,7 @@
  * The token is part of the path because cookies are not separated by port: a browser would send a cookie to
  * every other server on the loopback address.
  */
-#ifndef GN_UI_WEB_SERVER_HTTP_H
-#define GN_UI_WEB_SERVER_HTTP_H
+#pragma once
 
 #include "util/err.h"
 #include "util/http_server.h"
@@ -62,5 +61,3 @@ struct gn_web {
 /* Open the web UI's listening socket at @address (HOST[:PORT], [IPV6]:PORT or NULL), generate its tokens and
  * start the server. Return: 0, -EINVAL for an invalid address, -EADDRINUSE or another -Exxx. */
 int gn_web_open(struct gn_web *w, const char *address, struct gn_err *err);
-
-#endif

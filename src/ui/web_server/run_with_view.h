@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* `gossipnet run --view`: runs the network and the web server in two separate child processes. */
-#ifndef GN_UI_WEB_SERVER_RUN_WITH_VIEW_H
-#define GN_UI_WEB_SERVER_RUN_WITH_VIEW_H
+#pragma once
 
 #include "ui/web_server/server.h"
 
@@ -20,5 +19,3 @@
  */
 int gn_fork_run_and_view(const struct gn_view_options *o, FILE **ret_pipe, int *ret_status,
 			 struct gn_err *err);
-
-#endif

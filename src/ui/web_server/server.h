@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* `gossipnet view`: a web server that displays running and finished runs. To barely affect a run, it is a
  * separate process, reads only the new rows of run.db, and limits its own CPU time. */
-#ifndef GN_UI_WEB_SERVER_SERVER_H
-#define GN_UI_WEB_SERVER_SERVER_H
+#pragma once
 
 #include "util/err.h"
 
@@ -17,5 +16,3 @@ struct gn_view_options {
 /* Print the web server's URL to standard output and serve requests until a signal terminates the process.
  * The function returns only on failure, with a negative errno. */
 int gn_view(const struct gn_view_options *o, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What all built-in workloads share: their options, and the functions that record results, wait and
  * open sockets. */
-#ifndef GN_WORKLOAD_COMMON_APP_H
-#define GN_WORKLOAD_COMMON_APP_H
+#pragma once
 
 #include <netinet/in.h>
 #include <pthread.h>
@@ -115,5 +114,3 @@ enum { GN_ENDPOINTS_MAX = 256 };
 /* Resolve @host to its addresses of @family, which may be AF_UNSPEC. Return: their number, or -ENOENT. */
 int gn_endpoint_resolve(const char *host, unsigned port, int family, union gn_endpoint ret[GN_ENDPOINTS_MAX],
 			struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The thread-safe HTTP client of the file-sharing workload, based on libcurl. It uses plain HTTP, without
  * proxies or redirects. */
-#ifndef GN_WORKLOAD_SHARING_CLIENT_H
-#define GN_WORKLOAD_SHARING_CLIENT_H
+#pragma once
 
 #include <jansson.h>
 
@@ -46,5 +45,3 @@ int gn_share_request_json(const struct gn_share_client_request *call, json_t **r
 /* Likewise, but write the response to @f, and return -EFBIG if it exceeds @max bytes. The timeout applies
  * only to connecting and to stalls. */
 int gn_share_download(const struct gn_share_client_request *call, FILE *f, uint64_t max, struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Parsing and comparing the SHA-256 hashes that identify shared files. */
-#ifndef GN_WORKLOAD_SHARING_HASH_H
-#define GN_WORKLOAD_SHARING_HASH_H
+#pragma once
 
 #include "util/err.h"
 #include "util/sha256.h"
@@ -22,5 +21,3 @@ size_t gn_sha256_parse_list(const char *text, struct gn_sha256 ret[GN_SEARCH_MAX
 
 /* Compare two struct gn_sha256, for qsort() and bsearch(). */
 int gn_sha256_compare(const void *a, const void *b);
-
-#endif

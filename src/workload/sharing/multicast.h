@@ -4,8 +4,7 @@
  * datagrams have the form "<supernode>;<code>;<text>" and go to the group 230.0.0.0:4321. The functions
  * are thread-safe.
  */
-#ifndef GN_WORKLOAD_SHARING_MULTICAST_H
-#define GN_WORKLOAD_SHARING_MULTICAST_H
+#pragma once
 
 #include "workload/common/app.h"
 #include "workload/sharing/hash.h"
@@ -53,5 +52,3 @@ void gn_multicast_send(struct gn_multicast *g, enum gn_share_code code, const ch
 /* Wait until the time @until for a datagram on the file-sharing multicast socket. Return: true if a valid
  * message from another index server (supernode) arrived, which is then stored in @ret. */
 bool gn_multicast_receive(struct gn_multicast *g, gn_time until, struct gn_share_message *ret);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The JSON-over-HTTP server of the file-sharing workload, driven by a routing table. Each connection has
  * its own thread, so a handler may block. */
-#ifndef GN_WORKLOAD_SHARING_SERVER_H
-#define GN_WORKLOAD_SHARING_SERVER_H
+#pragma once
 
 #include <jansson.h>
 
@@ -54,5 +53,3 @@ static inline struct gn_share_response gn_share_error(unsigned status, const cha
 {
 	return (struct gn_share_response){ .status = status, .json = json_pack("{ss}", "error", message) };
 }
-
-#endif

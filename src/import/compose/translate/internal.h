@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The state of a translation from a Compose model to a topology, and the steps of that translation. */
-#ifndef GN_IMPORT_COMPOSE_TRANSLATE_INTERNAL_H
-#define GN_IMPORT_COMPOSE_TRANSLATE_INTERNAL_H
+#pragma once
 
 #include "import/compose/model.h"
 
@@ -74,5 +73,3 @@ void gn_compose_put_networks(struct gn_translation *t, struct gn_yaml *topology)
 void gn_compose_put_program(struct gn_translation *t, struct gn_compose_service *s);
 void gn_compose_put_mounts(struct gn_translation *t, struct gn_compose_service *s);
 void gn_compose_put_network(struct gn_translation *t, struct gn_compose_service *s);
-
-#endif

@@ -5,8 +5,7 @@
  * has only the key `compose`, so that both ways to name a project share all further steps. Every Compose
  * feature is thus a topology key, and planning has a single input.
  */
-#ifndef GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H
-#define GN_IMPORT_COMPOSE_TRANSLATE_TRANSLATE_H
+#pragma once
 
 #include "topo/load/load.h"
 
@@ -20,5 +19,3 @@ gn_compose_expander gn_compose_expand;
  * after reporting an error. */
 char *gn_compose_model_text(struct gn_yaml_reader *r, const struct gn_yaml *tree,
 			    const struct gn_compose_choice *c);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The main process's side of `clients:`: the steps that start, direct and end the client processes. The
  * directory process/ has the code of those processes. */
-#ifndef GN_LIVE_FEATURES_CLIENTS_CLIENTS_H
-#define GN_LIVE_FEATURES_CLIENTS_CLIENTS_H
+#pragma once
 
 #include "live/features/clients/process/client.h"
 #include "live/phases/emulation.h"
@@ -63,5 +62,3 @@ gn_message_handler gn_clients_on_targets;
 
 /* Record a gap for each client whose state none of its targets ever had. */
 void gn_clients_record_unseen_targets(const struct gn_clients *clients);
-
-#endif

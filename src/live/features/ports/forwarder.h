@@ -4,8 +4,7 @@
  * The forwarder stores no data. It peeks at the bytes of a TCP connection, and consumes only as many as the
  * other socket accepts, so that the kernel's flow control reaches from end to end.
  */
-#ifndef GN_LIVE_FEATURES_PORTS_FORWARDER_H
-#define GN_LIVE_FEATURES_PORTS_FORWARDER_H
+#pragma once
 
 #include "util/loop.h"
 
@@ -37,5 +36,3 @@ struct gn_port_forwarder {
 /* Serve the @n @listeners for the rest of the life of the process. Return: -Exxx if that is impossible. */
 int gn_port_forwarder_run(struct gn_port_forwarder *f, struct gn_port_listener *listeners, size_t n,
 			  struct gn_err *err);
-
-#endif

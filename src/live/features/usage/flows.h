@@ -3,8 +3,7 @@
  * Sums the packets that nodes send by source, destination, protocol and server port, in bounded memory. A
  * program can send any bytes, so any content and any size is accepted. This module makes no system calls.
  */
-#ifndef GN_LIVE_FEATURES_USAGE_FLOWS_H
-#define GN_LIVE_FEATURES_USAGE_FLOWS_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -64,5 +63,3 @@ uint64_t gn_flows_flush(struct gn_flows *f, void (*take)(void *context, const st
 
 /* Return the name of a gn_flow.protocol. A protocol without a name is written to @buf as its number. */
 const char *gn_flow_protocol_name(uint16_t protocol, char buf[8]);
-
-#endif

@@ -11,8 +11,7 @@
  * Copying every header would cost a bulk transfer a sixth of its throughput. Of the large frames of a sender
  * that is that busy, the ring therefore takes a random sample, as sFlow does (RFC 3176).
  */
-#ifndef GN_LIVE_FEATURES_USAGE_HEADER_RING_H
-#define GN_LIVE_FEATURES_USAGE_HEADER_RING_H
+#pragma once
 
 #include "live/features/usage/sampler.h"
 
@@ -44,5 +43,3 @@ uint32_t gn_header_ring_mark(struct gn_header_ring *r);
 /* Add the readable packets to @flows, but at most one block, and only while r->read is below @until. */
 void gn_header_ring_read(struct gn_header_ring *r, uint64_t until, const struct gn_sampler_options *o,
 			 struct gn_flows *flows);
-
-#endif

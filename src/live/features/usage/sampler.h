@@ -6,8 +6,7 @@
  * The main process sends a byte on the socket when it has set a time. The sampler sends one for each
  * enum gn_sampler_stage that it reaches.
  */
-#ifndef GN_LIVE_FEATURES_USAGE_SAMPLER_H
-#define GN_LIVE_FEATURES_USAGE_SAMPLER_H
+#pragma once
 
 #include <stdatomic.h>
 
@@ -88,5 +87,3 @@ struct gn_sampler_options {
 
 /* Run the sampler in a new child process, until the run has ended or the socket closes. */
 _Noreturn void gn_sampler_run(const struct gn_sampler_options *o);
-
-#endif

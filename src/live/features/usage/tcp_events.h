@@ -3,8 +3,7 @@
  * Recognizes the events of the table `connection` in the TCP headers that nodes send. Each event follows from
  * the segments of one sender, so it does not matter whether they arrive, or on which machine the peer runs.
  */
-#ifndef GN_LIVE_FEATURES_USAGE_TCP_EVENTS_H
-#define GN_LIVE_FEATURES_USAGE_TCP_EVENTS_H
+#pragma once
 
 #include "live/features/usage/flows.h"
 
@@ -41,5 +40,3 @@ struct gn_tcp_events {
 /* Return the event that the segment @s, sent at @t, shows. The same event of the same nodes and server port
  * is returned at most once in 100 ms. */
 enum gn_tcp_event gn_tcp_events_add(struct gn_tcp_events *e, const struct gn_tcp_segment *s, gn_time t);
-
-#endif

@@ -6,8 +6,7 @@
  * and with tmpfs at /run, /tmp and /var/tmp. Its parent is the init process of a new PID namespace, which
  * dies with the caller. So no process outlives the caller, even if the daemon forks or changes its user.
  */
-#ifndef GN_LIVE_NET_DAEMONS_DAEMON_H
-#define GN_LIVE_NET_DAEMONS_DAEMON_H
+#pragma once
 
 #include <limits.h>
 #include <linux/capability.h>
@@ -82,5 +81,3 @@ int gn_daemons_check(struct gn_daemons *all, struct gn_err *err);
 
 /* Kill all daemons of the list and wait until they have exited. */
 void gn_daemons_done(struct gn_daemons *all);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A private Open vSwitch instance: ovsdb-server, ovs-vswitchd and the JSON-RPC (RFC 7047) connections to
  * them. */
-#ifndef GN_LIVE_NET_DAEMONS_OVS_H
-#define GN_LIVE_NET_DAEMONS_OVS_H
+#pragma once
 
 #include <jansson.h>
 
@@ -33,5 +32,3 @@ int gn_ovs_fd(const struct gn_ovs *o);
 
 /* Flush the MAC tables of all Open vSwitch bridges, without waiting for completion. */
 void gn_ovs_flush_fdb(const struct gn_ovs *o);
-
-#endif

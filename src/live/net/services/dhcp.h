@@ -6,8 +6,7 @@
  * The client is BusyBox udhcpc. It calls the hook `gossipnet dhcp-hook`, which sends the lease to the run's
  * main process. Neither udhcpc nor the hook has the privilege to set an address.
  */
-#ifndef GN_LIVE_NET_SERVICES_DHCP_H
-#define GN_LIVE_NET_SERVICES_DHCP_H
+#pragma once
 
 #include "live/net/daemons/daemon.h"
 #include "live/net/network.h"
@@ -58,5 +57,3 @@ int gn_dnsmasq_start(struct gn_network *net, uint32_t node, struct gn_daemon **r
  * An @ip of family 0 removes the entry. */
 int gn_dnsmasq_update_host(const struct gn_daemon *d, const struct gn_topology *t,
 			   const struct gn_interface *client, const struct gn_ip *ip, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The name server of a topology with `networks:`: one unprivileged process with a UDP and a TCP socket at
  * 127.0.0.11 in the namespace of each local host. It never sends a query of its own. */
-#ifndef GN_LIVE_NET_SERVICES_DNS_SERVER_H
-#define GN_LIVE_NET_SERVICES_DNS_SERVER_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -16,5 +15,3 @@ enum { GN_DNS_FILES_PER_NODE = 3 }; /* descriptors: two sockets, and one connect
  * and reaps, or -Exxx.
  */
 pid_t gn_dns_server_start(const struct gn_network *net, int *ret_fd, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * address at any time, and a process that enters the node must find it given only the node's network
  * namespace. The address is therefore stored in that namespace, as the interface alias of `lo`.
  */
-#ifndef GN_LIVE_NET_SERVICES_NAMESERVER_H
-#define GN_LIVE_NET_SERVICES_NAMESERVER_H
+#pragma once
 
 #include "live/netlink/netlink.h"
 #include "util/ip.h"
@@ -16,5 +15,3 @@ void gn_nameserver_store(struct gn_nl_batch *b, const struct gn_ip *server);
 
 /* Read the DNS server address stored in the current network namespace. Return whether one was stored. */
 bool gn_nameserver_read(struct gn_ip *ret);
-
-#endif

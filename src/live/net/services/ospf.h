@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Dynamic routing for `routing: ospf`: configures and runs FRR's zebra, ospfd and ospf6d in each node that
  * forwards packets, and waits until the routes have converged. */
-#ifndef GN_LIVE_NET_SERVICES_OSPF_H
-#define GN_LIVE_NET_SERVICES_OSPF_H
+#pragma once
 
 #include "live/net/network.h"
 #include "util/loop.h"
@@ -13,5 +12,3 @@ uint32_t gn_ospf_daemons(const struct gn_topology *t);
 /* Start the FRR daemons and wait until all local routers have their OSPF neighbors and routes. Return: 0; 1
  * if the daemons run but OSPF has not converged, with a warning in @err; or -Exxx. */
 int gn_ospf_start(struct gn_network *net, const struct gn_cancel_check *waiter, struct gn_err *err);
-
-#endif

@@ -4,8 +4,7 @@
  * they change. Time zero waits until the leases are assigned and the routes are known, so a capture shows the
  * earlier packets at negative times.
  */
-#ifndef GN_LIVE_NET_SERVICES_SERVICES_H
-#define GN_LIVE_NET_SERVICES_SERVICES_H
+#pragma once
 
 #include "live/net/network.h"
 #include "store/store.h"
@@ -44,5 +43,3 @@ void gn_services_record(struct gn_services *s, struct gn_store *store);
 
 /* @s may be NULL. */
 void gn_services_free(struct gn_services *s);
-
-#endif

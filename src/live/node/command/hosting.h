@@ -8,8 +8,7 @@
  * wait() status. If the supervisor is absent or does not start the command, the runner does. In either case,
  * the runner owns the output, the timeouts and the result.
  */
-#ifndef GN_LIVE_NODE_COMMAND_HOSTING_H
-#define GN_LIVE_NODE_COMMAND_HOSTING_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,5 +21,3 @@ int gn_hosting_socket(uint32_t node, bool listens);
 
 /* Return whether the peer of the socket @fd has the caller's user, and is outside its PID namespace. */
 bool gn_hosting_is_trusted(int fd);
-
-#endif

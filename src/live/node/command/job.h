@@ -4,8 +4,7 @@
  * background command is ready, and comparing the outcome with the expected one. This code runs in the runner
  * process that starts the node's commands.
  */
-#ifndef GN_LIVE_NODE_COMMAND_JOB_H
-#define GN_LIVE_NODE_COMMAND_JOB_H
+#pragma once
 
 #include "live/node/command/runner.h"
 #include "util/loop.h"
@@ -57,5 +56,3 @@ void gn_command_job_stop(struct gn_command_job *j, enum gn_job_kill_reason why);
 void gn_command_job_signal_hosted(const struct gn_command_job *j, uint32_t signal);
 
 void gn_command_report_send(int socket, const struct gn_command_report *r);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Bounded capture of a command's output. Only the beginning and the end are stored, but the whole stream can
  * be searched while it is read. */
-#ifndef GN_LIVE_NODE_COMMAND_OUTPUT_H
-#define GN_LIVE_NODE_COMMAND_OUTPUT_H
+#pragma once
 
 #include "util/util.h"
 
@@ -24,5 +23,3 @@ bool gn_command_output_matched(const struct gn_command_output *o, const char *te
 /* Copy a command's stored output to @ret as UTF-8 text. Control characters other than tab and newline
  * become "?". */
 void gn_command_output_text(const struct gn_command_output *o, char ret[GN_OUTPUT_TEXT]);
-
-#endif

@@ -7,8 +7,7 @@
  * runner kills the remaining commands, reports them, and exits. SIGUSR1 from the main process
  * cuts short the time that the commands have to exit.
  */
-#ifndef GN_LIVE_NODE_COMMAND_RUNNER_H
-#define GN_LIVE_NODE_COMMAND_RUNNER_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -57,5 +56,3 @@ struct gn_command_runner_options {
 /* Call this in a new process that has all signals blocked and no open descriptors other than /dev/null and
  * those in @o. Return: the exit status for the process. */
 int gn_command_runner_main(const struct gn_command_runner_options *o);
-
-#endif

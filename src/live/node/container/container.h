@@ -7,8 +7,7 @@
  * gossipnet starts containers itself, because an OCI runtime is slower: it would repeat in a further process
  * what the supervisor provides already: namespaces, output, faults and limits.
  */
-#ifndef GN_LIVE_NODE_CONTAINER_CONTAINER_H
-#define GN_LIVE_NODE_CONTAINER_CONTAINER_H
+#pragma once
 
 #include "image/image.h"
 #include "live/node/enter.h"
@@ -119,5 +118,3 @@ int gn_container_open(const char *path, int flags);
  * Return: the command's PID, or -Exxx.
  */
 pid_t gn_container_exec(const struct gn_enter *e, gn_strv command, pid_t *ret_relay, struct gn_err *err);
-
-#endif

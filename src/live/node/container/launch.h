@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Starting a process in a container. */
-#ifndef GN_LIVE_NODE_CONTAINER_LAUNCH_H
-#define GN_LIVE_NODE_CONTAINER_LAUNCH_H
+#pragma once
 
 #include "live/node/container/stage.h"
 #include "live/node/faults/intercept/seccomp.h"
@@ -61,5 +60,3 @@ int gn_terminal_open(int *ret_slave, struct gn_err *err);
 /* Copy from @master to the standard output, and the standard input to @master if @is_interactive, until the
  * terminal is closed or SIGTERM arrives. All signals must be blocked. */
 _Noreturn void gn_terminal_relay(int master, bool is_interactive);
-
-#endif

@@ -18,8 +18,7 @@
  * /root and the files in /ns are symbolic links, which alternate between two mount points, and always lead to
  * a complete one.
  */
-#ifndef GN_LIVE_NODE_CONTAINER_STAGE_H
-#define GN_LIVE_NODE_CONTAINER_STAGE_H
+#pragma once
 
 #include "live/node/container/container.h"
 #include "live/node/mounts.h"
@@ -177,5 +176,3 @@ int gn_sources_open(struct gn_stage *s, const char *result, int userns, struct g
 
 /* Put the sources into the current stage. This needs /overlay. */
 int gn_sources_attach(struct gn_stage *s, const char *result, struct gn_err *err);
-
-#endif

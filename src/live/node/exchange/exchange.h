@@ -7,8 +7,7 @@
  *
  * The process must be in the node's sandbox (live/node/sandbox/sandbox.h), and must block or ignore SIGPIPE.
  */
-#ifndef GN_LIVE_NODE_EXCHANGE_EXCHANGE_H
-#define GN_LIVE_NODE_EXCHANGE_EXCHANGE_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -126,5 +125,3 @@ void gn_exchanger_cancel(struct gn_exchanger *x);
 /* The owner of an exchanger for commands reaps all children, and passes each with its wait() @status.
  * Return: whether @pid was the command of an exchange in flight. */
 bool gn_exchanger_reaped(struct gn_exchanger *x, pid_t pid, int status);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Host name lookups for exchanges. getaddrinfo() does not report the TTL, so no DNS answer is cached. */
-#ifndef GN_LIVE_NODE_EXCHANGE_LOOKUP_H
-#define GN_LIVE_NODE_EXCHANGE_LOOKUP_H
+#pragma once
 
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -31,5 +30,3 @@ void gn_host_lookup(const char *host, uint16_t port, struct gn_host_addresses *r
 /* Run gn_host_lookup() in a thread. Return: a socket that receives the result as one message, or -errno.
  * Closing the socket abandons the lookup. */
 int gn_host_lookup_start(const char *host, uint16_t port);
-
-#endif

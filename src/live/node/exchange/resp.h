@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds the end of a reply in the Redis serialization protocol, versions 2 and 3. */
-#ifndef GN_LIVE_NODE_EXCHANGE_RESP_H
-#define GN_LIVE_NODE_EXCHANGE_RESP_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -17,5 +16,3 @@ enum gn_resp_state { GN_RESP_INCOMPLETE, GN_RESP_COMPLETE, GN_RESP_ERROR };
 /* Continue to scan a reply that has grown to the @n bytes at @text. GN_RESP_ERROR stands for an error reply
  * as well as for bytes that are not RESP. */
 enum gn_resp_state gn_resp_scan(struct gn_resp_scan *s, const char *text, size_t n);
-
-#endif

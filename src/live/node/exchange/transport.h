@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The interface between exchange.c, which has the deadlines and judges the replies, and the transports. */
-#ifndef GN_LIVE_NODE_EXCHANGE_TRANSPORT_H
-#define GN_LIVE_NODE_EXCHANGE_TRANSPORT_H
+#pragma once
 
 #include "live/node/exchange/exchange.h"
 #include "util/buffer.h"
@@ -100,5 +99,3 @@ void gn_exchange_fail_errno(struct gn_transfer *e, int error);
 
 /* Compare the reply with `expect` unless a failure is recorded, free @e and report the result. */
 void gn_exchange_finish(struct gn_transfer *e);
-
-#endif

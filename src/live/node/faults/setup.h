@@ -3,8 +3,7 @@
  * Prepares a node's sandbox for clock and disk faults, and gives it its time namespace. For other nodes,
  * these functions do nothing. A process supervises only one sandbox, so the state is per process.
  */
-#ifndef GN_LIVE_NODE_FAULTS_SETUP_H
-#define GN_LIVE_NODE_FAULTS_SETUP_H
+#pragma once
 
 #include "live/node/faults/disk/undo_log.h"
 #include "live/node/mounts.h"
@@ -49,5 +48,3 @@ int gn_clock_join(struct gn_err *err);
 /* Prepare such a process for gn_intercept_apply(). Call this with privileges, once /proc shows the caller
  * again. */
 int gn_disk_join(struct gn_err *err);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The event loop of a gossip process. It drives one protocol instance with messages and timers. */
-#ifndef GN_LIVE_NODE_GOSSIP_LOOP_H
-#define GN_LIVE_NODE_GOSSIP_LOOP_H
+#pragma once
 
 #include "live/node/gossip/streams.h"
 #include "live/node/gossip/tcp.h"
@@ -40,5 +39,3 @@ static inline void gn_loop_free_p(struct gn_loop **l)
 /* Run the gossip protocol from the time @start (CLOCK_MONOTONIC, may be in the future) until the
  * descriptor gn_loop_config.stop_fd becomes readable. */
 int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err);
-
-#endif

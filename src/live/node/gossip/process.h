@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The gossip process: runs one protocol instance in its node's network namespace. parent.c controls it. */
-#ifndef GN_LIVE_NODE_GOSSIP_PROCESS_H
-#define GN_LIVE_NODE_GOSSIP_PROCESS_H
+#pragma once
 
 #include "live/node/addresses.h"
 #include "live/node/process.h"
@@ -40,5 +39,3 @@ int gn_gossip_main(void *common, const struct gn_node_job *job);
  * process touches costs a page fault. After a failure, each process tries again and reports the error.
  * @common is a struct gn_gossip_common. */
 void gn_gossip_prepare(void *common);
-
-#endif

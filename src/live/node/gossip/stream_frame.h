@@ -8,8 +8,7 @@
  * The wait is the time in ns that the message spent in the sender's queue. The content of the payload has
  * no meaning.
  */
-#ifndef GN_LIVE_NODE_GOSSIP_STREAM_FRAME_H
-#define GN_LIVE_NODE_GOSSIP_STREAM_FRAME_H
+#pragma once
 
 #include "link/stream_queue.h"
 #include "topo/topology.h"
@@ -52,5 +51,3 @@ int gn_stream_parse(struct gn_stream_parser *p, const struct gn_stream_rules *ru
 
 /* Return how many of the next bytes of the stream are known to be payload. */
 uint32_t gn_stream_payload_left(const struct gn_stream_parser *p);
-
-#endif

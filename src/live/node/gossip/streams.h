@@ -9,8 +9,7 @@
  * a copy. Sockets are created before privileges are dropped, and reused after a failure, because a machine
  * may reserve CUBIC for privileged processes.
  */
-#ifndef GN_LIVE_NODE_GOSSIP_STREAMS_H
-#define GN_LIVE_NODE_GOSSIP_STREAMS_H
+#pragma once
 
 #include "live/node/addresses.h"
 #include "live/node/gossip/stream_frame.h"
@@ -64,5 +63,3 @@ int gn_streams_fd(const struct gn_streams *s);
 
 /* Accept, read and write on a batch of the connections that are ready. The run began at @start. */
 void gn_streams_dispatch(struct gn_streams *s, const struct gn_stream_callbacks *cb, gn_time start);
-
-#endif

@@ -5,8 +5,7 @@
  * length (2 bytes, big endian), and ends with the length 0. An end that has no answer to a turn closes the
  * connection. Nothing blocks, and the messages of a connection that fails are lost, like datagrams.
  */
-#ifndef GN_LIVE_NODE_GOSSIP_TCP_H
-#define GN_LIVE_NODE_GOSSIP_TCP_H
+#pragma once
 
 #include <poll.h>
 
@@ -54,5 +53,3 @@ unsigned gn_tcp_prepare_poll(struct gn_tcp *t, struct pollfd *fds, gn_time *wake
 /* Accept, read and write according to the @n entries of gn_tcp_prepare_poll(), after they were polled. */
 void gn_tcp_dispatch(struct gn_tcp *t, const struct gn_tcp_callbacks *cb, const struct pollfd *fds,
 		     unsigned n, gn_time now);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Non-blocking TCP sockets between the gossip ports of members, for tcp.h and streams.h. */
-#ifndef GN_LIVE_NODE_GOSSIP_TCP_SOCKET_H
-#define GN_LIVE_NODE_GOSSIP_TCP_SOCKET_H
+#pragma once
 
 #include "live/node/addresses.h"
 #include "util/err.h"
@@ -21,5 +20,3 @@ int gn_tcp_socket_connect(int fd, const struct gn_topology *t, uint32_t self, ui
  * closed; -ENOBUFS if the process lacks descriptors or memory.
  */
 int gn_tcp_socket_accept(int listener, const struct gn_addresses *a, uint32_t self, uint32_t *ret_peer);
-
-#endif

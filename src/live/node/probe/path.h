@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Delay, loss, reordering, duplication and throughput of a network path, computed from a flow of probe
  * datagrams as the IETF's IP Performance Metrics (IPPM) define them. */
-#ifndef GN_LIVE_NODE_PROBE_PATH_H
-#define GN_LIVE_NODE_PROBE_PATH_H
+#pragma once
 
 #include "util/err.h"
 #include "util/time.h"
@@ -75,5 +74,3 @@ struct gn_path {
  */
 int gn_path_measure(const struct gn_probe_sent *sent, const struct gn_probe_arrival *arrivals, size_t n,
 		    struct gn_path *ret, struct gn_err *err);
-
-#endif

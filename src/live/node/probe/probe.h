@@ -7,8 +7,7 @@
  * either end does not count as delay. On an agent, both ends get the machine's @clock, and convert all times
  * to the coordinator's clock. Elsewhere, @clock is NULL.
  */
-#ifndef GN_LIVE_NODE_PROBE_PROBE_H
-#define GN_LIVE_NODE_PROBE_PROBE_H
+#pragma once
 
 #include <netinet/in.h>
 
@@ -70,5 +69,3 @@ struct gn_probe_arrivals {
  */
 int gn_probe_receive(int fd, int end, uint64_t id, const struct gn_machine_clock *clock,
 		     struct gn_probe_arrivals *a, struct gn_err *err);
-
-#endif

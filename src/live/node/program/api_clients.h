@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Client connections of the node API socket, gossipnet-api(7): line-based input, buffered output and
  * subscriptions. */
-#ifndef GN_LIVE_NODE_PROGRAM_API_CLIENTS_H
-#define GN_LIVE_NODE_PROGRAM_API_CLIENTS_H
+#pragma once
 
 #include <jansson.h>
 
@@ -57,5 +56,3 @@ void gn_api_send(struct gn_api_client *c, const json_t *line);
 void gn_api_broadcast(struct gn_api_clients *all, enum gn_api_topic what, const json_t *line, bool keep);
 
 void gn_api_subscribe(struct gn_api_clients *all, struct gn_api_client *c, enum gn_api_topic what);
-
-#endif

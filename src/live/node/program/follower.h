@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Follows a file by its name, like `tail -F`, but also notices when the file is overwritten in place. */
-#ifndef GN_LIVE_NODE_PROGRAM_FOLLOWER_H
-#define GN_LIVE_NODE_PROGRAM_FOLLOWER_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -31,5 +30,3 @@ int gn_follower_open(struct gn_follower *f, const char *path, struct gn_event_lo
 
 /* Read all pending changes of the file now, including an unterminated last line. */
 void gn_follower_flush(struct gn_follower *f);
-
-#endif

@@ -4,8 +4,7 @@
  * programs get extra probes until the first success, so that a long interval does not delay time zero. The
  * failure of an extra probe does not count. state_watcher.c runs the probes.
  */
-#ifndef GN_LIVE_NODE_PROGRAM_HEALTH_H
-#define GN_LIVE_NODE_PROGRAM_HEALTH_H
+#pragma once
 
 #include "topo/topology.h"
 
@@ -33,5 +32,3 @@ gn_time gn_health_start(struct gn_health *h, gn_time now);
 
 /* Take the result of a probe that ran from @began to @now. Return: the time of the next probe. */
 gn_time gn_health_update(struct gn_health *h, bool passed, gn_time began, gn_time now);
-
-#endif

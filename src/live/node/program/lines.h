@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Splits the contents of a pipe or a file into lines. */
-#ifndef GN_LIVE_NODE_PROGRAM_LINES_H
-#define GN_LIVE_NODE_PROGRAM_LINES_H
+#pragma once
 
 #include "util/time.h"
 #include "util/util.h"
@@ -39,5 +38,3 @@ void gn_line_buffer_add(struct gn_line_buffer *l, const char *data, size_t n);
 
 /* End the stream: pass an unterminated last line to l->take. The buffer can then take another stream. */
 void gn_line_buffer_finish(struct gn_line_buffer *l);
-
-#endif

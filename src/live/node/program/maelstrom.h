@@ -4,8 +4,7 @@
  * messages on standard input and output. Messages between nodes travel as UDP datagrams. The node's
  * supervisor acts as the program's client "c1", which broadcasts events and polls for the received ones.
  */
-#ifndef GN_LIVE_NODE_PROGRAM_MAELSTROM_H
-#define GN_LIVE_NODE_PROGRAM_MAELSTROM_H
+#pragma once
 
 #include "live/node/program/supervisor.h"
 #include "util/json_span.h"
@@ -32,5 +31,3 @@ void gn_maelstrom_broadcast(struct gn_maelstrom *m, uint32_t event);
  * the body of the reply, or with no value if no reply will come. */
 void gn_maelstrom_request(struct gn_maelstrom *m, struct gn_json_span body,
 			  void (*on_reply)(void *context, struct gn_json_span body), void *context);
-
-#endif

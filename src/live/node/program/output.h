@@ -4,8 +4,7 @@
  * timestamped record of the line goes into the node's ring buffer, from which it reaches the result
  * database. The file and the records both have a size limit, and omitted lines are counted.
  */
-#ifndef GN_LIVE_NODE_PROGRAM_OUTPUT_H
-#define GN_LIVE_NODE_PROGRAM_OUTPUT_H
+#pragma once
 
 #include "live/node/shared.h"
 
@@ -35,5 +34,3 @@ void gn_program_output_add(struct gn_program_output *o, enum gn_stream stream, c
 
 /* Return whether the last output is the message with which a Go program dies. */
 bool gn_program_output_is_panic(const struct gn_program_output *o);
-
-#endif

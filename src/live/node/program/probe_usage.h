@@ -6,8 +6,7 @@
  * A probe is marked by the low bits of its soft RLIMIT_RSS. Linux does not enforce that limit, descendants
  * inherit it, and /proc/PID/stat shows it to every user.
  */
-#ifndef GN_LIVE_NODE_PROGRAM_PROBE_USAGE_H
-#define GN_LIVE_NODE_PROGRAM_PROBE_USAGE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,5 +22,3 @@ void gn_mark_probes(bool are_probes);
 /* Like waitpid(-1, @ret_status, WNOHANG), but add the child's CPU time in nanoseconds to @reaped_cpu unless
  * it is a probe. Meanwhile, @reaped_cpu is GN_REAPING. */
 pid_t gn_reap_and_account(int *ret_status, _Atomic uint64_t *reaped_cpu);
-
-#endif

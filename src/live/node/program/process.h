@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Running the user's programs in nodes. Each node with a program gets a supervisor process that starts,
  * monitors and stops the program. */
-#ifndef GN_LIVE_NODE_PROGRAM_PROCESS_H
-#define GN_LIVE_NODE_PROGRAM_PROCESS_H
+#pragma once
 
 #include "live/node/process.h"
 #include "live/node/shared.h"
@@ -55,5 +54,3 @@ bool gn_needs_node_dirs(const struct gn_topology *t);
 
 /* Check that the disk with the nodes' directories is not full. Return: 0, or -ENOSPC with a message. */
 int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_err *err);
-
-#endif

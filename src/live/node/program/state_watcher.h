@@ -4,8 +4,7 @@
  * polling, and logs each change in the node's ring buffer. live/collector/states.h reads those records. A
  * health check is one more polled state, which follows the others.
  */
-#ifndef GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H
-#define GN_LIVE_NODE_PROGRAM_STATE_WATCHER_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -49,5 +48,3 @@ void gn_state_watchers_match_line(struct gn_supervisor *s, const struct gn_patte
 
 /* Handle the exit of the child @pid, with wait() status @status. Return: false if it was not a poll. */
 bool gn_state_watchers_reaped(struct gn_supervisor *s, pid_t pid, int status);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The state and the parts of the program supervisor, the parent of a user's program in a node. It is process
  * 1 of a PID namespace, so all of the program's descendants end with it, even after `kill -9`. */
-#ifndef GN_LIVE_NODE_PROGRAM_SUPERVISOR_H
-#define GN_LIVE_NODE_PROGRAM_SUPERVISOR_H
+#pragma once
 
 #include "live/node/program/follower.h"
 #include "live/node/program/output.h"
@@ -205,5 +204,3 @@ void gn_supervisor_explain_probe(const struct gn_supervisor *s, struct gn_err *r
 
 /* Check the port or run the command of the `ready` condition repeatedly, as long as s->probing is set. */
 void gn_supervisor_probe(struct gn_supervisor *s);
-
-#endif

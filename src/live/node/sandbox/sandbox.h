@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The sandbox in which programs and commands run inside a node: namespaces, user, file system and
  * environment variables. */
-#ifndef GN_LIVE_NODE_SANDBOX_SANDBOX_H
-#define GN_LIVE_NODE_SANDBOX_SANDBOX_H
+#pragma once
 
 #include "live/node/enter.h"
 #include "live/node/mounts.h"
@@ -36,5 +35,3 @@ pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words
  * process shares its files, clocks and disk faults; otherwise this is gn_enter(). With @e->shares_pids, the
  * function returns in a child, and the caller exits with the status of that child. */
 int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err);
-
-#endif

@@ -8,8 +8,7 @@
  * the cipher, and a lane. Each sending thread has its own lane, so that threads share neither nonces nor
  * replay windows.
  */
-#ifndef GN_LIVE_SHAPER_TUNNEL_DATAGRAM_H
-#define GN_LIVE_SHAPER_TUNNEL_DATAGRAM_H
+#pragma once
 
 #include "live/shaper/tunnel/tunnels.h"
 #include "util/aes_gcm.h"
@@ -51,5 +50,3 @@ struct gn_tunnel_payload {
 /* Decrypt any @size bytes in place. Return: false if they are truncated, forged or replayed, which is
  * counted. */
 bool gn_datagram_open(struct gn_opener *o, uint8_t *datagram, size_t size, struct gn_tunnel_payload *ret);
-
-#endif

@@ -2,8 +2,7 @@
 /* The ends of the tunnels in the threads of the userspace shaper. All times in this interface are on this
  * machine's clock, and those in the datagrams are on the coordinator's. Both ends last until the process
  * exits. */
-#ifndef GN_LIVE_SHAPER_TUNNEL_ENDPOINT_H
-#define GN_LIVE_SHAPER_TUNNEL_ENDPOINT_H
+#pragma once
 
 #include "live/shaper/tunnel/packing.h"
 #include "live/shaper/tunnel/socket.h"
@@ -43,5 +42,3 @@ void gn_tunnel_receiver_init(struct gn_tunnel_receiver *r, const struct gn_tunne
 
 /* Take the frames that have arrived, but stop early in a flood. */
 void gn_tunnel_receive(struct gn_tunnel_receiver *r);
-
-#endif

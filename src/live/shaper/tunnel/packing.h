@@ -7,8 +7,7 @@
  * have the same size, which lets the kernel treat the train as one packet (UDP_SEGMENT). The pieces of a
  * frame may arrive in any order.
  */
-#ifndef GN_LIVE_SHAPER_TUNNEL_PACKING_H
-#define GN_LIVE_SHAPER_TUNNEL_PACKING_H
+#pragma once
 
 #include "live/shaper/frame.h"
 #include "live/shaper/tunnel/datagram.h"
@@ -49,5 +48,3 @@ void gn_unpacker_done(struct gn_unpacker *u);
 
 /* Handle any @size bytes from the network, which are overwritten. */
 void gn_unpack(struct gn_unpacker *u, uint8_t *datagram, size_t size);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends and receives the datagrams of the tunnels in batches, with segmentation offload where it works. */
-#ifndef GN_LIVE_SHAPER_TUNNEL_SOCKET_H
-#define GN_LIVE_SHAPER_TUNNEL_SOCKET_H
+#pragma once
 
 #include "live/shaper/tunnel/tunnels.h"
 
@@ -33,5 +32,3 @@ struct gn_tunnel_reader {
 
 /* Handle one batch of datagrams without waiting. Return: whether more may be ready. */
 bool gn_tunnel_socket_read(const struct gn_tunnels *t, struct gn_tunnel_reader *r);
-
-#endif

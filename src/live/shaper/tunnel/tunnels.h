@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The UDP tunnels through which the userspace shaper of an agent exchanges frames with the other agents. */
-#ifndef GN_LIVE_SHAPER_TUNNEL_TUNNELS_H
-#define GN_LIVE_SHAPER_TUNNEL_TUNNELS_H
+#pragma once
 
 #include <netinet/in.h>
 
@@ -49,5 +48,3 @@ void gn_tunnels_close(struct gn_tunnels *t);
 /* Measure the paths to all peers, which must call this function at about the same time. An unreachable peer
  * is not an error. Return: 0, -EINTR if @cancel ended the wait, or another negative errno. */
 int gn_tunnels_measure(struct gn_tunnels *t, const struct gn_cancel_check *cancel, struct gn_err *err);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The frames that wait in the userspace shaper, in a binary heap ordered by departure time. Frames with equal
  * times leave in the order in which they were added. A zeroed struct is empty. */
-#ifndef GN_LIVE_SHAPER_USER_DEPARTURES_H
-#define GN_LIVE_SHAPER_USER_DEPARTURES_H
+#pragma once
 
 #include "live/shaper/frame.h"
 
@@ -32,5 +31,3 @@ struct gn_frame *gn_departures_take(struct gn_departures *d);
 /* Restore the order after the caller has changed departure times. */
 void gn_departures_sort(struct gn_departures *d);
 void gn_departures_done(struct gn_departures *d);
-
-#endif

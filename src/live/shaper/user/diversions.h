@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Which frames the userspace shaper forwards, and which it leaves to the kernel; see wire.h. */
-#ifndef GN_LIVE_SHAPER_USER_DIVERSIONS_H
-#define GN_LIVE_SHAPER_USER_DIVERSIONS_H
+#pragma once
 
 #include <stdatomic.h>
 
@@ -16,5 +15,3 @@ struct gn_diversions {
 	atomic_bool exposes_switches; /* every frame for a switch must cross the switch's bridge */
 	_Atomic gn_time since[];      /* by link direction: the time from which the shaper is responsible */
 };
-
-#endif

@@ -11,8 +11,7 @@
  * In a distributed run, every thread sends into the tunnels. The first thread reads them, and passes each
  * frame to the thread of its link direction.
  */
-#ifndef GN_LIVE_SHAPER_USER_FORWARDING_H
-#define GN_LIVE_SHAPER_USER_FORWARDING_H
+#pragma once
 
 #include "live/shaper/tunnel/endpoint.h"
 #include "live/shaper/user/load.h"
@@ -77,5 +76,3 @@ void gn_workers_tunnel_counters(const struct gn_workers *w, struct gn_tunnel_cou
 
 /* Return the measurements of the paused workers. With @reset, start them anew. */
 struct gn_shaper_load gn_workers_load(struct gn_workers *w, bool reset);
-
-#endif

@@ -14,8 +14,7 @@
  * the fast path (switches.h) therefore never visits the switch's machine, and the delays of both links can
  * absorb its transit. A switch with a shared rate is the exception, because all its frames meet in one queue.
  */
-#ifndef GN_LIVE_SHAPER_USER_LINKS_H
-#define GN_LIVE_SHAPER_USER_LINKS_H
+#pragma once
 
 #include "live/shaper/tunnel/tunnels.h"
 #include "live/shaper/user/departures.h"
@@ -140,5 +139,3 @@ gn_time gn_forwarder_deadline(const struct gn_forwarder *fw, gn_dur min_delay);
 
 /* Move on the waiting frame with the earliest departure time, which must have come. */
 void gn_forwarder_depart(struct gn_forwarder *fw);
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The measurements by which a thread of the userspace shaper judges itself. A zeroed struct is empty. */
-#ifndef GN_LIVE_SHAPER_USER_LOAD_H
-#define GN_LIVE_SHAPER_USER_LOAD_H
+#pragma once
 
 #include "live/shaper/shaper.h"
 
@@ -26,5 +25,3 @@ struct gn_shaper_load gn_load_summary(const struct gn_thread_load *l);
 void gn_load_sample(struct gn_thread_load *l, gn_time now);
 
 void gn_load_merge(struct gn_thread_load *sum, const struct gn_thread_load *l);
-
-#endif

@@ -8,8 +8,7 @@
  * costs the most, because the kernel runs the receiver's network stack within the call, so saving system
  * calls with io_uring would gain little.
  */
-#ifndef GN_LIVE_SHAPER_USER_PACKET_IO_H
-#define GN_LIVE_SHAPER_USER_PACKET_IO_H
+#pragma once
 
 #include "live/shaper/user/links.h"
 
@@ -60,5 +59,3 @@ void gn_packet_io_add(struct gn_packet_io *io, struct gn_frame *f, gn_time due);
 /* Send and free the frames of the batch. A frame that the receiving interface rejects is dropped, as on a
  * veth. io->outgoing[].due stays readable until the next frame is added. */
 void gn_packet_io_send(struct gn_packet_io *io);
-
-#endif

@@ -6,8 +6,7 @@
  * copied a multicast frame by then, so each copy gets the values of its own pair. A matrix of delays thus
  * needs no mesh of links.
  */
-#ifndef GN_LIVE_SHAPER_USER_PATHS_H
-#define GN_LIVE_SHAPER_USER_PATHS_H
+#pragma once
 
 #include "live/shaper/frame.h"
 #include "live/shaper/readback.h"
@@ -37,5 +36,3 @@ void gn_user_paths_change(struct gn_user_paths *p, const struct gn_path_change *
  * whose delays are stored in @ret. */
 unsigned gn_user_paths_draw(const struct gn_user_paths *p, const struct gn_frame *f, struct gn_rand *random,
 			    gn_dur ret[2]);
-
-#endif

@@ -5,8 +5,7 @@
  * A request is a struct gn_shaper_request on a stream socket, followed by @size bytes. The reply is an int: 0
  * or a negative errno. All frames that were sent before a request are handled before the request is.
  */
-#ifndef GN_LIVE_SHAPER_USER_PROCESS_H
-#define GN_LIVE_SHAPER_USER_PROCESS_H
+#pragma once
 
 #include "live/shaper/shaper.h"
 #include "live/shaper/user/links.h"
@@ -60,5 +59,3 @@ struct gn_shaper_process {
 
 /* Run the shaper in a new child process, without privileges, until its socket closes. */
 _Noreturn void gn_shaper_process_run(const struct gn_shaper_process *p);
-
-#endif

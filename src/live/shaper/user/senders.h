@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Remembers the first sender of the packets that the userspace shaper hands to a switch or router, so that it
  * recognizes them when they return, even with the addresses that NAT has given them. */
-#ifndef GN_LIVE_SHAPER_USER_SENDERS_H
-#define GN_LIVE_SHAPER_USER_SENDERS_H
+#pragma once
 
 #include <pthread.h>
 
@@ -23,5 +22,3 @@ void gn_senders_remember(struct gn_senders *s, const struct gn_frame *f);
 
 /* Restore f->history if the packet has been remembered. */
 void gn_senders_recall(struct gn_senders *s, struct gn_frame *f);
-
-#endif

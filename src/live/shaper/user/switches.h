@@ -4,8 +4,7 @@
  * leads to its destination, the frame enters that link at once, with the same result as if the switch's
  * bridge had forwarded it. That saves half of the system calls in a star. All other frames go to the bridge.
  */
-#ifndef GN_LIVE_SHAPER_USER_SWITCHES_H
-#define GN_LIVE_SHAPER_USER_SWITCHES_H
+#pragma once
 
 #include "live/shaper/frame.h"
 #include "live/shaper/user/diversions.h"
@@ -39,5 +38,3 @@ uint32_t gn_user_switches_predict(const struct gn_user_switches *s, struct gn_fr
 /* Whether a switch has last seen the host of @link at that link. Other machines keep a copy of this state. */
 bool gn_user_switches_has_learned(const struct gn_user_switches *s, uint32_t link);
 void gn_user_switches_set_learned(struct gn_user_switches *s, uint32_t link, bool learned);
-
-#endif

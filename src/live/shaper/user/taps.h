@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Packet capture in the userspace shaper, which writes the same rings as the eBPF programs of
  * live/shaper/tap_programs.h. */
-#ifndef GN_LIVE_SHAPER_USER_TAPS_H
-#define GN_LIVE_SHAPER_USER_TAPS_H
+#pragma once
 
 #include <pthread.h>
 
@@ -25,5 +24,3 @@ void gn_user_taps_remove(struct gn_user_taps *all, uint32_t id);
 /* Record that a frame enters its link, and number the frame. */
 void gn_user_taps_sent(struct gn_user_taps *all, struct gn_frame *f, gn_time t);
 void gn_user_taps_arrived(struct gn_user_taps *all, const struct gn_frame *f, gn_time t);
-
-#endif

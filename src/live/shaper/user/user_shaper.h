@@ -4,8 +4,7 @@
  * model on the frames that cross the wire namespace (wire.h), and also cuts and captures the links. It needs
  * neither netem nor eBPF, and no privilege beyond the network's own namespaces.
  */
-#ifndef GN_LIVE_SHAPER_USER_USER_SHAPER_H
-#define GN_LIVE_SHAPER_USER_USER_SHAPER_H
+#pragma once
 
 #include "live/shaper/shaper.h"
 #include "live/shaper/tunnel/tunnels.h"
@@ -34,5 +33,3 @@ int gn_user_shaper_new(const struct gn_topology *t, const struct gn_namespaces *
 /* Return whether the kernel is to forward a link direction by itself. It never does if an end of
  * the link is on another machine. */
 bool gn_user_shaper_bypasses(const struct gn_user_shaper *s, uint32_t direction);
-
-#endif

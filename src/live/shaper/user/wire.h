@@ -7,8 +7,7 @@
  * either the shaper or a bypass: a tc filter that redirects the frames within the kernel. Removing the bypass
  * diverts a direction to the shaper, so that any link can be shaped, cut or captured during a run.
  */
-#ifndef GN_LIVE_SHAPER_USER_WIRE_H
-#define GN_LIVE_SHAPER_USER_WIRE_H
+#pragma once
 
 #include "live/netlink/request.h"
 #include "topo/topology.h"
@@ -66,5 +65,3 @@ void gn_wire_note_end(struct gn_wire *w, uint32_t link_end, bool up);
 
 /* Call gn_wire_pass_carrier() from @loop whenever the carrier of a link changes. */
 int gn_wire_watch(struct gn_wire *w, struct gn_event_loop *loop, struct gn_err *err);
-
-#endif

@@ -10,8 +10,7 @@
  * that waited for replies would send almost nothing during an outage, which would then vanish from the
  * percentiles. A late client makes the verdict suspect instead of blaming the service.
  */
-#ifndef GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H
-#define GN_LIVE_FEATURES_CLIENTS_PROCESS_CLIENT_H
+#pragma once
 
 #include "live/features/clients/process/values.h"
 #include "live/node/enter.h"
@@ -229,5 +228,3 @@ void gn_workload_cancel(struct gn_workload *w);
  * or -1. */
 void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order, int adds);
 bool gn_workload_is_over(const struct gn_workload *w);
-
-#endif

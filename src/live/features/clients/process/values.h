@@ -7,8 +7,7 @@
  * read, and to ignore it would hide lost data. So it counts as empty only if it plainly is, or if `expect`
  * vouches for it. Otherwise the reading is doubtful, and no check of the history can pass.
  */
-#ifndef GN_LIVE_FEATURES_CLIENTS_PROCESS_VALUES_H
-#define GN_LIVE_FEATURES_CLIENTS_PROCESS_VALUES_H
+#pragma once
 
 #include "topo/client.h"
 #include "util/buffer.h"
@@ -59,5 +58,3 @@ bool gn_reading_contains(const struct gn_reading *r, uint64_t id);
 
 /* Compile the regular expression @text with the @variables replaced. Return: NULL if that fails. */
 struct gn_pattern *gn_reply_pattern(const char *text, const struct gn_named_text *variables);
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Conversions between true time and a node's time, in ns. They also run inside the node's programs, so they
  * use no library. */
-#ifndef GN_LIVE_NODE_FAULTS_CLOCK_CLOCK_H
-#define GN_LIVE_NODE_FAULTS_CLOCK_CLOCK_H
+#pragma once
 
 #include "live/node/faults/intercept/settings.h"
 
@@ -72,5 +71,3 @@ static inline bool is_convertible(const struct timespec *t)
 {
 	return t && t->tv_sec >= 0 && t->tv_sec < SECONDS_MAX && t->tv_nsec >= 0 && t->tv_nsec < SECOND;
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds the programs that a clock fault cannot reach, because they lack the vDSO or the preloaded library. */
-#ifndef GN_LIVE_NODE_FAULTS_CLOCK_REACH_H
-#define GN_LIVE_NODE_FAULTS_CLOCK_REACH_H
+#pragma once
 
 #include "topo/program.h"
 #include "util/err.h"
@@ -13,5 +12,3 @@ int gn_clock_reaches_command(const struct gn_program *program, struct gn_err *er
 /* Check all processes of a node's PID namespace, whose proc file system is at the path @proc. Return: 0;
  * -ENOTSUP with the reason; or another negative errno if @proc cannot be read. */
 int gn_clock_reaches_processes(const char *proc, bool is_traced, struct gn_err *err);
-
-#endif

@@ -11,8 +11,7 @@
  * Every runtime reads the clock through the vDSO. A deadline is converted once; a later change of the clock
  * does not move it. A node has either the tracer or preload.c, so no fault is applied twice.
  */
-#ifndef GN_LIVE_NODE_FAULTS_CLOCK_TRACER_H
-#define GN_LIVE_NODE_FAULTS_CLOCK_TRACER_H
+#pragma once
 
 #include "live/node/faults/clock/waits.h"
 
@@ -32,5 +31,3 @@ bool gn_clock_answer(int listener, const struct seccomp_notif *n);
 /* Like execvp(). A fork of a supervisor must not be traced, because it has the supervisor's memory. With the
  * tracer switched on, it therefore executes the vDSO's image first, which executes the program. */
 int gn_clock_execvp(const char *name, char *const words[]);
-
-#endif

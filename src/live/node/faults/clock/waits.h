@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The system calls that a clock fault concerns, and the conversion of their times. See tracer.h. */
-#ifndef GN_LIVE_NODE_FAULTS_CLOCK_WAITS_H
-#define GN_LIVE_NODE_FAULTS_CLOCK_WAITS_H
+#pragma once
 
 #include "live/node/faults/intercept/calls.h"
 
@@ -32,5 +31,3 @@ int gn_timed_call_convert(struct gn_timed_call *c);
 /* Convert what @c has returned to the node's time. @copy is the address of c->words in the thread.
  * Return: the new @result. */
 int64_t gn_timed_call_finish(const struct gn_timed_call *c, uint64_t copy, int64_t result);
-
-#endif

@@ -4,8 +4,7 @@
  * (corruption.c). The caller is in the node's sandbox and has only the rights of the node's program, which
  * may have written anything to the files and to the undo log.
  */
-#ifndef GN_LIVE_NODE_FAULTS_DISK_DAMAGE_H
-#define GN_LIVE_NODE_FAULTS_DISK_DAMAGE_H
+#pragma once
 
 #include "live/node/faults/disk/undo_log.h"
 #include "store/disk_damage.h"
@@ -45,5 +44,3 @@ int gn_write_back_shadows(const struct gn_undo_log *log, int root, bool is_sync)
  */
 int gn_corrupt(struct gn_damage *d, gn_strv dirs, const struct gn_disk_fault *f, bool flips, gn_time since,
 	       struct gn_err *err);
-
-#endif

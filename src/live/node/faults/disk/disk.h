@@ -6,8 +6,7 @@
  * alone. A call that fires a trigger waits before it enters the undo log, so a power loss never takes it for
  * durable.
  */
-#ifndef GN_LIVE_NODE_FAULTS_DISK_DISK_H
-#define GN_LIVE_NODE_FAULTS_DISK_DISK_H
+#pragma once
 
 #include "live/node/faults/disk/undo_log.h"
 #include "live/node/faults/intercept/calls.h"
@@ -16,5 +15,3 @@
 /* Answer the calls that arrive on @listener from @loop, until the filter's last process has exited. The
  * function takes over @listener. */
 void gn_disk_serve(struct gn_event_loop *loop, int listener, const struct gn_undo_log *log);
-
-#endif

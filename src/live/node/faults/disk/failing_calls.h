@@ -4,8 +4,7 @@
  * functions return true for the calls that are certain to fail. In doubt they return false, because a program
  * may rely on a call that has succeeded.
  */
-#ifndef GN_LIVE_NODE_FAULTS_DISK_FAILING_CALLS_H
-#define GN_LIVE_NODE_FAULTS_DISK_FAILING_CALLS_H
+#pragma once
 
 #include "live/node/faults/intercept/calls.h"
 
@@ -16,5 +15,3 @@ bool gn_fails_on_descriptor(const struct gn_call *c, const struct gn_disk_file *
 /* For a creation, a removal or a rename of @p. @old is the other name of a rename or a link, or NULL. */
 bool gn_fails_on_name(const struct gn_call *c, const struct gn_call_target *p,
 		      const struct gn_call_target *old);
-
-#endif

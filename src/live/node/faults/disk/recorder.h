@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes to the undo log what a stopped call is about to do to the node's files. */
-#ifndef GN_LIVE_NODE_FAULTS_DISK_RECORDER_H
-#define GN_LIVE_NODE_FAULTS_DISK_RECORDER_H
+#pragma once
 
 #include "live/node/faults/disk/undo_log.h"
 #include "live/node/faults/intercept/calls.h"
@@ -17,5 +16,3 @@ int gn_record_failed_sync(const struct gn_undo_log *log, const struct gn_call *c
 /* Make the mapped files below the node's @root durable: all if @is_sync, and otherwise those with old
  * changes. */
 int gn_record_write_back(const struct gn_undo_log *log, int root, bool is_sync, struct gn_err *err);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * The caller of these functions has locked the undo log. @fd is the file itself. They return 0 or -errno.
  */
-#ifndef GN_LIVE_NODE_FAULTS_DISK_SHADOWS_H
-#define GN_LIVE_NODE_FAULTS_DISK_SHADOWS_H
+#pragma once
 
 #include "live/node/faults/disk/undo_log.h"
 #include "util/rand.h"
@@ -39,5 +38,3 @@ int gn_shadow_expire(const struct gn_undo_log *log, struct gn_shadow *s, int fd,
 /* Roll back the file, or random sectors of it unless @rand is NULL. Return: the bytes that changed, or
  * -errno. */
 int64_t gn_shadow_restore(const struct gn_undo_log *log, struct gn_shadow *s, int fd, struct gn_rand *rand);
-
-#endif

@@ -8,8 +8,7 @@
  * A call is recorded before it runs, so a record does not prove that the call succeeded. A sync counts from
  * its start, which keeps more data than necessary but never less.
  */
-#ifndef GN_LIVE_NODE_FAULTS_DISK_UNDO_LOG_H
-#define GN_LIVE_NODE_FAULTS_DISK_UNDO_LOG_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -133,5 +132,3 @@ bool gn_undo_log_discard(const struct gn_undo_log *log, const struct gn_undo_his
  * again, or no change at all if @trusts_all. *@next must begin at 0. Return: false after the last. */
 bool gn_undo_next_discarded(const struct gn_undo_entry *e, bool trusts_all, uint64_t *next,
 			    struct gn_undo_entry *ret);
-
-#endif

@@ -4,8 +4,7 @@
  * stopped, and how to report a process that is out of reach. The functions that return int or int64_t return
  * a negative errno if the calling process cannot be inspected.
  */
-#ifndef GN_LIVE_NODE_FAULTS_INTERCEPT_CALLS_H
-#define GN_LIVE_NODE_FAULTS_INTERCEPT_CALLS_H
+#pragma once
 
 #include <limits.h>
 #include <sys/stat.h>
@@ -165,5 +164,3 @@ bool gn_call_is_synchronous(const struct gn_call *c, struct gn_fd_state file);
 
 /* Tell the main process that a fault has no effect on a process. Only the first @reason is kept. */
 void gn_intercept_report(struct gn_intercept_settings *settings, const struct gn_err *reason);
-
-#endif

@@ -8,8 +8,7 @@
  * with ptrace(2), sees only its signals, and lets an interrupted call on a file start again. It also follows
  * the threads and forks that this thread creates.
  */
-#ifndef GN_LIVE_NODE_FAULTS_INTERCEPT_INTERRUPTS_H
-#define GN_LIVE_NODE_FAULTS_INTERCEPT_INTERRUPTS_H
+#pragma once
 
 #include "live/node/faults/intercept/calls.h"
 
@@ -23,5 +22,3 @@ bool gn_guard_release(pid_t thread);
 /* Become the guard of @thread, which the calling thread traces, and which is in the @stop that waitid()
  * reported. The calling thread must exit afterwards. */
 void gn_guard_resume(pid_t thread, int stop);
-
-#endif

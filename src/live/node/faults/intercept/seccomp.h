@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The instructions from which seccomp filters are built, and the reply to a stopped call; see seccomp(2). */
-#ifndef GN_LIVE_NODE_FAULTS_INTERCEPT_SECCOMP_H
-#define GN_LIVE_NODE_FAULTS_INTERCEPT_SECCOMP_H
+#pragma once
 
 #include <linux/audit.h>
 #include <linux/filter.h>
@@ -36,5 +35,3 @@ static inline void gn_seccomp_reply(int listener, __u64 id, int error)
 
 	ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &r);
 }
-
-#endif

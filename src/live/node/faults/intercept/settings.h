@@ -3,8 +3,7 @@
  * The current clock and disk faults of one node. The main process keeps them in a file, which the node's
  * supervisors and programs map. The file outlives the node's processes, so a fault survives a restart.
  */
-#ifndef GN_LIVE_NODE_FAULTS_INTERCEPT_SETTINGS_H
-#define GN_LIVE_NODE_FAULTS_INTERCEPT_SETTINGS_H
+#pragma once
 
 #include <stdatomic.h>
 
@@ -119,5 +118,3 @@ static inline int64_t gn_clock_gain(int64_t elapsed, int64_t drift_ppm)
 
 	return (int64_t)(__extension__(__int128) elapsed * (drift_ppm * ppm_q56) >> 56);
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The latest syncs of a node, in shared memory. Several processes add to the ring, and none of them waits for
  * the main process, which copies it to the table `sync`. */
-#ifndef GN_LIVE_NODE_FAULTS_INTERCEPT_SYNC_LOG_H
-#define GN_LIVE_NODE_FAULTS_INTERCEPT_SYNC_LOG_H
+#pragma once
 
 #include <stdbool.h>
 #include <string.h>
@@ -33,5 +32,3 @@ static inline void gn_sync_log_add(struct gn_sync_log *log, const char *path, bo
 	memcpy(s->path, path + strlen(path) - kept, kept + 1);
 	s->number = i + 1;
 }
-
-#endif
