@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Prints the part of a distributed run's summary that describes its machines and the tunnels between them. */
 #include "report/machines.h"
 
 #include "report/format.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Text that appears both in a run's terminal summary and in the headline of its HTML report. */
+/* One-line remarks on what happened in a run, such as a crash, disk damage or a gap. The terminal summary
+ * prints them, and the headline of the HTML report repeats most of them. */
 #pragma once
 
 #include <sqlite3.h>

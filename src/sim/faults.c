@@ -4,132 +4,11 @@
 #include <string.h>
 
 #include "sim/beliefs.h"
+#include "sim/schedule.h"
 #include "sim/streams.h"
 #include "store/fault_log.h"
 #include "store/membership/last_fault.h"
 #include "store/no_effect.h"
-#include "topo/schedule/selectors.h"
-
-/* The schedule with its selectors resolved. Only the schedule stops or pauses a simulated node, so each
- * choice is known before the simulation starts. */
-struct schedule {
-	/* The actions in the order of execution. A stand-in with .chooses and .choice precedes the actions of
-	 * each entry with selectors; there are no other stand-ins. */
-	const struct gn_action *actions;
-	uint32_t n;
-	/* The memory of the actions, unless they are the topology's own. */
-	struct gn_action *resolved;
-	size_t cap;
-	struct gn_actions *planned;
-	size_t n_planned, cap_planned;
-	struct gn_arena choices;
-};
-
-struct resolver {
-	const struct gn_topology *t;
-	struct schedule *s;
-	struct gn_active_faults *active;
-	uint32_t next_fault;
-	const struct gn_action **later; /* actions of earlier choices that are not due yet, the last first */
-	size_t n_later, cap_later;
-};
-
-/* Append an action to the result, and follow its effect on the nodes and links. */
-static void emit(struct resolver *r, const struct gn_action *a)
-{
-	struct schedule *s = r->s;
-	const char *note;
-
-	*GN_APPEND(s->resolved, s->n, s->cap) = *a;
-	if (a->selection)
-		return;
-	if (!gn_verb_is_on_nodes(a->what))
-		gn_active_faults_apply(r->active, a, &note); /* the execution reports an exceeded limit */
-	else
-		for (uint32_t i = 0; i < a->n_targets; i++)
-			gn_active_faults_apply_node(r->active, a, i, &note);
-}
-
-/* At equal times, actions that end a fault come first. */
-static bool precedes(const struct gn_action *a, const struct gn_action *b)
-{
-	return a->at != b->at ? a->at < b->at : a->ends && !b->ends;
-}
-
-static void defer(struct resolver *r, const struct gn_action *a)
-{
-	*GN_APPEND(r->later, r->n_later, r->cap_later) = a;
-	size_t i = r->n_later - 1;
-
-	for (; i && !precedes(a, r->later[i - 1]); i--)
-		r->later[i] = r->later[i - 1];
-	r->later[i] = a;
-}
-
-static int choose(struct resolver *r, const struct gn_action *stand_in, struct gn_err *err)
-{
-	const struct gn_node_view view = { .active = r->active };
-	struct schedule *s = r->s;
-	struct gn_action trigger = *stand_in;
-	struct gn_actions *planned = GN_APPEND(s->planned, s->n_planned, s->cap_planned);
-	uint32_t due = 0;
-
-	if (gn_selection_choose(r->t, trigger.selection, &trigger, trigger.at, &view, &s->choices,
-				&trigger.choice, err) ||
-	    gn_selection_plan(r->t, trigger.selection, trigger.choice, trigger.at, planned, err))
-		return gn_wrap(err, -EINVAL, "%s: the entry at %.3f s cannot be executed",
-			       trigger.selection->place, (double)trigger.at / GN_SEC);
-	for (uint32_t i = 0; i < planned->n; i++)
-		planned->actions[i].fault += r->next_fault;
-	r->next_fault += planned->n;
-	emit(r, &trigger);
-	for (; due < planned->n && planned->actions[due].at == trigger.at; due++)
-		emit(r, &planned->actions[due]);
-	for (uint32_t i = planned->n; i-- > due;)
-		defer(r, &planned->actions[i]);
-	return 0;
-}
-
-/* Fill the zeroed @ret, which must be released even after a failure. Return: 0, or -EINVAL if the chosen
- * nodes do not suit their entry. */
-static int schedule_init(struct schedule *ret, const struct gn_topology *t, struct gn_err *err)
-{
-	struct resolver r = { .t = t, .s = ret, .next_fault = t->n_actions };
-	uint32_t plain = 0;
-	int e = 0;
-
-	while (plain < t->n_actions && !t->actions[plain].selection)
-		plain++;
-	if (plain == t->n_actions) {
-		ret->actions = t->actions;
-		ret->n = t->n_actions;
-		return 0;
-	}
-	r.active = gn_active_faults_new(t);
-	for (const struct gn_action *a = t->actions; e == 0 && a < t->actions + t->n_actions; a++) {
-		while (r.n_later && !precedes(a, r.later[r.n_later - 1]))
-			emit(&r, r.later[--r.n_later]);
-		if (a->chooses)
-			e = choose(&r, a, err);
-		else if (!a->selection)
-			emit(&r, a);
-	}
-	while (r.n_later)
-		emit(&r, r.later[--r.n_later]);
-	ret->actions = ret->resolved;
-	gn_active_faults_free(r.active);
-	free(r.later);
-	return e;
-}
-
-static void schedule_done(struct schedule *s)
-{
-	for (size_t i = 0; i < s->n_planned; i++)
-		gn_actions_done(&s->planned[i]);
-	free(s->planned);
-	free(s->resolved);
-	gn_arena_done(&s->choices);
-}
 
 /* LEAVING: told to leave while paused; the member leaves when it resumes. */
 enum state { RUNNING, PAUSED, LEAVING, GONE };
@@ -156,7 +35,7 @@ struct gn_sim_faults {
 	uint32_t living; /* counted members that are not gone */
 	struct gn_active_faults *in_force;
 	struct gn_last_fault last_fault;
-	struct schedule schedule;
+	struct gn_sim_schedule schedule;
 	struct gn_fault_log *log; /* NULL without a store */
 	struct gn_no_effect_log futile;
 	uint32_t n_executed; /* actions */
@@ -680,7 +559,7 @@ int gn_sim_faults_init(struct gn_simulation *s)
 	f->futile = (struct gn_no_effect_log){ .t = s->t, .store = s->o->store };
 	if (s->o->store)
 		f->log = gn_fault_log_new(s->t, f->in_force, s->o->store);
-	const int r = schedule_init(&f->schedule, s->t, s->err);
+	const int r = gn_sim_schedule_init(&f->schedule, s->t, s->err);
 
 	for (uint32_t i = 0; r == 0 && i < f->schedule.n; i++)
 		gn_sim_events_schedule_action(s, time_of(s, i), i);
@@ -701,7 +580,7 @@ void gn_sim_faults_done(struct gn_simulation *s)
 	gn_fault_log_free(f->log);
 	gn_last_fault_done(&f->last_fault);
 	gn_no_effect_done(&f->futile);
-	schedule_done(&f->schedule);
+	gn_sim_schedule_done(&f->schedule);
 	gn_active_faults_free(f->in_force);
 	free(f);
 	s->faults = NULL;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Reads the schedule entries that a user entered by hand during a run. For results of versions up to 0.13,
+ * they are rebuilt from the wording of the table `action`. */
 #include "store/actions.h"
 
 #include <string.h>

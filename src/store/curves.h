@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Coverage curves read from run.db: the number of nodes informed of each event, as a function of time. */
+/* The coverage curves of a run and their quantiles. A curve is read from run.db, and gives the number of
+ * nodes informed of one event as a function of time. */
 #pragma once
 
 #include <sqlite3.h>

@@ -3,10 +3,8 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -27,122 +25,7 @@ static const char *const files[] = { "run.db",	       "run.db-wal",	 "run.db-shm
 /* The directories in which programs and containers write. */
 static const char *const trees[] = { "nodes", "volumes" };
 
-/* Check whether root is working in another user's directory, as under sudo. New files then go to that
- * user. */
-static bool needs_chown(const char *dir, struct stat *ret)
-{
-	return geteuid() == 0 && stat(dir, ret) == 0 && ret->st_uid != 0;
-}
-
-/* Give @path to the owner of the parent of @dir. */
-static void chown_like_parent(const char *dir, const char *path)
-{
-	GN_CLEANUP(gn_free_p) char *parent = gn_format("%s/..", dir);
-	struct stat st;
-
-	if (needs_chown(parent, &st) && lchown(path, st.st_uid, st.st_gid) < 0)
-		return; /* some file systems have no owners */
-}
-
 /* ---- creating ---- */
-
-int gn_mkdir_parents(char *path, struct gn_err *err)
-{
-	for (char *slash = strchr(path + 1, '/');; slash = strchr(slash + 1, '/')) {
-		if (slash)
-			*slash = '\0';
-		if (mkdir(path, 0777) == 0)
-			chown_like_parent(path, path);
-		else if (errno != EEXIST)
-			return gn_fail(err, -errno, "cannot create directory %s: %m", path);
-		if (!slash)
-			return 0;
-		*slash = '/';
-	}
-}
-
-int gn_mkdir_above(const char *path, unsigned *ret_missing, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(path);
-	struct stat st;
-
-	*ret_missing = 0;
-	char *parent = dirname(copy);
-
-	if (parent != copy || lstat(parent, &st) == 0 || errno != ENOENT)
-		return 0; /* whoever writes @path reports other errors */
-	const int r = gn_mkdir_above(parent, ret_missing, err);
-
-	++*ret_missing;
-	if (r < 0)
-		return r;
-	if (mkdir(parent, 0777) == 0) {
-		chown_like_parent(parent, parent);
-		return 0;
-	}
-	if (errno != EEXIST)
-		return gn_fail(err, -errno, "cannot create directory %s: %m", parent);
-	*ret_missing = 0; /* another process uses the directory too */
-	return 0;
-}
-
-void gn_rmdir_above(const char *path, unsigned missing)
-{
-	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(path);
-
-	for (char *dir = copy; missing; missing--) {
-		dir = dirname(dir);
-		rmdir(dir);
-	}
-}
-
-static bool is_empty(const char *path)
-{
-	DIR *d = opendir(path);
-	size_t n = 0;
-
-	if (!d)
-		return false;
-	while (readdir(d))
-		n++;
-	closedir(d);
-	return n == 2; /* . and .. */
-}
-
-int gn_mkdir_output(const char *output, bool *ret_made, struct gn_err *err)
-{
-	struct stat st;
-
-	*ret_made = mkdir(output, 0777) == 0;
-	if (*ret_made)
-		return 0;
-	if (errno != EEXIST)
-		return gn_fail(err, -errno, "-o %s: cannot create the directory: %m", output);
-	if (stat(output, &st) < 0 || !S_ISDIR(st.st_mode))
-		return gn_fail(err, -EINVAL, "-o %s: not a directory", output);
-	if (!is_empty(output))
-		return gn_fail(err, -EINVAL,
-			       "-o %s: the directory is not empty; choose a new or empty directory", output);
-	if (access(output, W_OK) < 0)
-		return gn_fail(err, -errno, "-o %s: cannot write to the directory: %m", output);
-	return 0;
-}
-
-/* A process that was just killed may hold the lock briefly. */
-int gn_lock_directory(const char *dir, const char *activity, int *ret_fd, struct gn_err *err)
-{
-	enum { TRIES = 20, WAIT_US = 50000 };
-
-	*ret_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (*ret_fd < 0)
-		return gn_fail(err, -errno, "cannot open %s: %m", dir);
-	for (int i = 0; i < TRIES; i++) {
-		if (!flock(*ret_fd, LOCK_EX | LOCK_NB))
-			return 0;
-		usleep(WAIT_US);
-	}
-	return gn_fail(err, -EINVAL, "%s: another %s is already running in this directory", dir, activity);
-}
 
 /* Remove the files of a run whose names start with @prefix from the directory @dir. */
 static void remove_files(const char *dir, const char *prefix)
@@ -321,7 +204,7 @@ int gn_result_dir_set_latest(const struct gn_result_dir *f, struct gn_err *err)
 		if (unlink(f->latest) < 0 && errno != ENOENT)
 			break;
 		if (symlink(target, f->latest) == 0) {
-			chown_like_parent(f->shown, f->latest);
+			gn_chown_like_parent(f->shown, f->latest);
 			return 0;
 		}
 		if (errno != EEXIST)
@@ -360,16 +243,16 @@ void gn_result_dir_chown(const struct gn_result_dir *f)
 
 	snprintf(dir, sizeof(dir), "/proc/self/fd/%d/.", fd);
 	snprintf(path, sizeof(path), "%s/..", dir);
-	if (!needs_chown(path, &st))
+	if (!gn_needs_chown(path, &st))
 		return;
 	for (size_t i = 0; i < GN_ARRAY_LEN(trees); i++) {
 		snprintf(path, sizeof(path), "%s/%s", dir, trees[i]);
 		gn_tree_chown(path, 0, st.st_uid, st.st_gid);
 	}
-	chown_like_parent(dir, dir);
+	gn_chown_like_parent(dir, dir);
 	for (size_t i = 0; i < GN_ARRAY_LEN(files); i++) {
 		snprintf(path, sizeof(path), "%s/%s", dir, files[i]);
-		chown_like_parent(dir, path);
+		gn_chown_like_parent(dir, path);
 	}
 }
 
@@ -379,7 +262,7 @@ void gn_result_dir_chown_tree(const char *path)
 	GN_CLEANUP(gn_free_p) char *above = dir ? gn_format("%s/..", dir) : NULL;
 	struct stat st;
 
-	if (above && needs_chown(above, &st))
+	if (above && gn_needs_chown(above, &st))
 		gn_tree_chown(dir, 0, st.st_uid, st.st_gid);
 }
 
@@ -412,7 +295,7 @@ struct gn_cleaner gn_result_dir_guard(const char *path, bool has_containers)
 	struct gn_err err;
 	struct stat st;
 
-	if ((has_containers || needs_chown(above, &st)) &&
+	if ((has_containers || gn_needs_chown(above, &st)) &&
 	    gn_cleaner_start(&c, hand_over, &(struct guarded){ dir, has_containers }, dir, &err) < 0)
 		gn_log(GN_LOG_WARNING, "%s; if this process is killed, run gossipnet reclaim %s", err.text,
 		       path);

@@ -6,6 +6,8 @@
  */
 #pragma once
 
+#include <sys/stat.h>
+
 #include "topo/topology.h"
 #include "util/cleaner.h"
 
@@ -107,3 +109,10 @@ int gn_result_dir_find(const char *run, char **ret, struct gn_err *err);
  * @ret_study: set to true for a study. If @result matches both, the run wins.
  */
 int gn_result_dir_find_any(const char *result, char **ret, bool *ret_study, struct gn_err *err);
+
+/* Check whether root is working in another user's directory, as under sudo. New files then go to that
+ * user. */
+bool gn_needs_chown(const char *dir, struct stat *ret);
+
+/* Give @path to the owner of the parent of @dir. */
+void gn_chown_like_parent(const char *dir, const char *path);

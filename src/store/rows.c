@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds the rows of the tables of run.db that both live runs and simulations fill. */
+/* Converts the typed records of a live run or a simulation into rows of the tables of run.db. */
 #include "store/disk_damage.h"
 #include "store/store.h"
 

@@ -2,9 +2,6 @@
 /*
  * The AMQP queues and messages through which clients submit jobs to workers on other machines and receive
  * status updates. See MESSAGES in gossipnet-queue(7).
- *
- * RabbitMQ 4 limits a message to 16 MiB by default, so large data travels as a series of chunks. They wait
- * in a queue of their own, and the message carries only a reference to it (the claim check pattern).
  */
 #pragma once
 

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The worker daemon, which executes jobs from a broker. It runs one consumer process per core for
- * simulations and one for live runs. A consumer acknowledges a job only after the broker has confirmed the
- * message that replaces the job: the answer, a requeued copy, or a failure status.
- */
+/* The worker daemon, which supervises the consumer processes that execute jobs from a broker: one per core
+ * for simulations, and one for live runs. */
 #pragma once
 
 #include "remote/amqp/broker.h"
@@ -20,3 +17,11 @@ struct gn_worker_options {
 
 /* Run the worker until it receives a termination signal. Return: the exit status, or -Exxx. */
 int gn_worker_run(const struct gn_worker_options *o, struct gn_err *err);
+
+/*
+ * Run one worker process, identified by @name: take jobs from the broker and execute them one at a time,
+ * until the callback @cancel ends the loop. The jobs are live runs if @live is true, and otherwise
+ * simulations.
+ */
+int gn_consumer_run(const struct gn_worker_options *o, const char *name, bool live,
+		    const struct gn_cancel_check *cancel, struct gn_err *err);

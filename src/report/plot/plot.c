@@ -6,7 +6,6 @@
  */
 #include "report/plot/plot.h"
 
-#include <fcntl.h>
 #include <stdarg.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -14,92 +13,8 @@
 #include <sys/wait.h>
 
 #include "report/format.h"
-#include "util/log.h"
 #include "util/save.h"
 #include "util/spawn.h"
-#include "util/utf8.h"
-
-/* ---- the characters that fonts cover, according to fc-list, which gnuplot's libraries install ---- */
-
-enum { CHARACTERS = 0x110000, END_OF_LATIN = 0x250 };
-
-/* A bitmap of the code points that some font covers; NULL if unknown. */
-static uint8_t *characters;
-
-/* Parse a list of hexadecimal ranges, such as "20-7e a0-17f 192". */
-static void add_ranges(const char *line)
-{
-	char *end;
-
-	for (unsigned long from, to;; line = end) {
-		from = to = strtoul(line, &end, 16);
-		if (end == line)
-			return;
-		if (*end == '-')
-			to = strtoul(end + 1, &end, 16);
-		for (; from <= to && from < CHARACTERS; from++)
-			characters[from / 8] |= (uint8_t)(1 << from % 8);
-	}
-}
-
-static void load_charsets(void)
-{
-	GN_CLEANUP(gn_close_p) int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	GN_CLEANUP(gn_fclose_p) FILE *list = fdopen(memfd_create("fc-list", MFD_CLOEXEC), "r");
-	GN_CLEANUP(gn_free_p) char *line = NULL;
-	size_t cap = 0;
-
-	if (!list)
-		return;
-	const struct gn_spawn_options o = { .name = "fc-list", .stdio = (int[]){ -1, fileno(list), null } };
-	const pid_t child =
-		gn_spawn_program(&o, (const char *[]){ "fc-list", "--format", "%{charset}\\n", NULL }, NULL);
-
-	if (child > 0)
-		gn_reap(child);
-	rewind(list);
-	while (getline(&line, &cap, list) > 0 && (characters || (characters = gn_alloc(CHARACTERS / 8, 1))))
-		add_ranges(line);
-}
-
-static bool has_glyph(uint32_t c)
-{
-	static bool loaded;
-
-	if (c < END_OF_LATIN)
-		return true;
-	if (!loaded)
-		load_charsets();
-	loaded = true;
-	return !characters || characters[c / 8] >> c % 8 & 1;
-}
-
-/* In @text, a label for a plot, replace each character that no installed font can display with '?'.
- * gnuplot would otherwise draw black shapes all over the plot. */
-static void replace_missing_glyphs(char *text)
-{
-	static bool warned;
-	char *to = text;
-
-	for (size_t n; *text; text += n) {
-		uint32_t c = 0;
-
-		n = GN_MAX(gn_utf8_read((const unsigned char *)text, 4, &c), 1u);
-		if (has_glyph(c)) {
-			memmove(to, text, n);
-			to += n;
-			continue;
-		}
-		if (!warned)
-			gn_log(GN_LOG_WARNING,
-			       "no installed font has the character %.*s; install "
-			       "such a font or plot to an SVG file",
-			       (int)n, text);
-		warned = true;
-		*to++ = '?';
-	}
-	*to = '\0';
-}
 
 /* ---- running gnuplot ---- */
 
@@ -271,7 +186,7 @@ static char *drawable(const struct gn_plot_script *f, const char *text, size_t c
 	if (f->format == &formats[SVG])
 		return escape_for_svg(printable);
 	if (f->format)
-		replace_missing_glyphs(printable);
+		gn_plot_replace_missing_glyphs(printable);
 	return gn_steal_ptr(&printable);
 }
 

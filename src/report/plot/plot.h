@@ -101,3 +101,7 @@ bool gn_plot_prefers_timeline(const char *db);
 /* Draw a timeline of the run in @db, with its injected faults and one bar per scheduled shell command. @g
  * is a plot from gn_plot_begin(), which this function completes and renders. */
 int gn_plot_commands(struct gn_plot_script *g, sqlite3 *db, struct gn_err *err);
+
+/* In @text, a label for a plot, replace each character that no installed font can display with '?'.
+ * gnuplot would otherwise draw black shapes all over the plot. */
+void gn_plot_replace_missing_glyphs(char *text);
