@@ -36,7 +36,7 @@ loads   = -DGN_FILE_$(1)='"$(or $(call soname,$(1)),$(error $(OBJDUMP) cannot re
 PKG_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(LINKED) $(LOADED) 2>&-)
 PKG_LIBS   := $(shell $(PKG_CONFIG) --libs $(LINKED) 2>&-) -lm -lpthread -ldl
 
-%/src/live/uml/guest_init.o: PKG_CFLAGS += $(call loads,libkmod)
+%/src/live/uml/modules.o: PKG_CFLAGS += $(call loads,libkmod)
 %/src/util/http_server.o: PKG_CFLAGS += $(call loads,libmicrohttpd)
 %/src/workload/sharing/client.o: PKG_CFLAGS += $(call loads,libcurl)
 %/src/live/node/exchange/http.o: PKG_CFLAGS += $(call loads,libcurl)

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Completes a result with what follows from its records: the derived tables, after the withdrawal of any
+ * final reads that prove nothing. An unfinished result gets temporary tables. */
 #include "metrics/derive.h"
 
 #include "store/consistency/histories.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides which gaps of a run (store/gaps.h) keep a check from being judged. */
+/* Decides how the gaps of a run (store/gaps.h) bear on its checks: which gaps keep a check from being
+ * judged, and which faults are gaps because they affected nothing that is checked. */
 #include "metrics/evidence.h"
 #include "store/gaps.h"
 #include "store/service/state_history.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Resolves a protocol's name, and loads a plugin only if its description satisfies the protocol interface. */
 #include "plugin/plugin.h"
 
 #include <dlfcn.h>

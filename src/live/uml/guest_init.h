@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Startup of gossipnet as the init process of the User-Mode Linux guest kernel. This includes loading the
- * network kernel modules.
- */
+/* Startup of gossipnet as the init process of the User-Mode Linux guest kernel. */
 #pragma once
 
 #include "live/channel/channel.h"
 #include "topo/topology.h"
 
+int gn_guest_load_base_modules(struct gn_err *err);
 /* Load the additional modules that the topology @t needs into the guest kernel. */
 int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err);
 

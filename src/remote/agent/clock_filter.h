@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Estimates an agent's clock from round trips, without system calls.
+ * Tracks an agent's clock without system calls: estimates it from round trips, and steers the published
+ * clock smoothly toward the estimate.
  *
  * No message arrives before it was sent, so each round trip confines the offset to an interval (RFC 5905,
  * section 8). The error bound comes from those intervals alone, and holds for any asymmetry of the path. The

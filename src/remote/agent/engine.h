@@ -47,3 +47,9 @@ struct gn_engine_ops {
 int gn_ssh_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
 int gn_slurm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
 int gn_swarm_engine_open(const struct gn_engine_options *o, struct gn_engine **ret, struct gn_err *err);
+
+struct gn_hpc_cluster;
+/* Create an engine for the @n machines at @hosts, which it takes over, unless reading them has failed with
+ * the error @r. Each machine needs the field agent.address. Return: @r. */
+int gn_shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster *hosts, uint32_t n, int r,
+			struct gn_engine **ret);

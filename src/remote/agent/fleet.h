@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The agents of a distributed run, as the coordinator sees them. A watchdog process probes their clocks
- * and notices when one falls silent. If the coordinator dies or is frozen, the watchdog marks the result
- * as failed and has the engine remove the agents. It is a process of its own because the main process may
- * block for a long time, as when it unpacks an image.
- */
+/* The coordinator's connections to the agents of a distributed run, from their start to their removal. */
 #pragma once
 
 #include <netinet/in.h>

@@ -26,3 +26,12 @@ int gn_swarm_check_image(const char *image, struct gn_err *err);
 
 /* Print the struct gn_swarm_stack @stack. */
 void gn_swarm_stack_print(const void *stack, FILE *f);
+
+struct gn_swarm_capability {
+	const char *name, *purpose;
+	bool is_needed;
+};
+
+/* List the capabilities that agents can need beyond Docker's defaults, and mark those that @t needs. */
+void gn_swarm_capabilities(const struct gn_topology *t,
+			   struct gn_swarm_capability ret[GN_SWARM_CAPABILITIES]);

@@ -62,6 +62,16 @@ int gn_site_open(struct gn_site *s, const struct gn_batch *b, const struct gn_st
  * next batch then reuses the remote directory with its executable, and the workers of a broker. */
 void gn_site_leave(struct gn_site *s, const struct gn_batch *b, const struct gn_study_work *w);
 
+/*
+ * Upload gossipnet and the job script to the study's working directory on the HPC cluster. @architecture
+ * is the output of `uname -m` there. @live is true for live (not simulated) runs. @login holds the
+ * credentials of the AMQP broker that supplies the work, or is NULL.
+ *
+ * The executable is accessible to other users, because the nodes of live runs have their own user IDs. It
+ * is not replaced while an array job uses it. */
+int gn_site_install(struct gn_site *s, const char *architecture, bool live,
+		    const struct gn_broker_login *login, struct gn_err *err);
+
 /* ---- remote commands with retries ---- */
 
 /* Append a `cd` into the study's working directory on the HPC cluster to the shell script @script. Return:

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* The cluster's side of the spool directory's job queue: a job arrives as a record, a task claims and
+ * executes it, and its answer leaves as a record. */
 #include "remote/batch/spool.h"
 
 #include <dirent.h>

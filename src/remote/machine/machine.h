@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * How to reach a machine, locally or through ssh, as machines.yaml or the proxy's configuration describes
- * it: its login, its batch scheduler, and a rate limit, because login nodes lock out clients that connect
- * too often.
- */
+/* How to reach a machine, locally or through ssh, and its batch scheduler. */
 #pragma once
 
 #include "config/keys.h"

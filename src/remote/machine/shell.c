@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Builds shell scripts and runs them on a machine.
+ * Runs a shell script on a machine, locally or through ssh.
  *
  * The login shell sees only the command READER, which sh, csh and fish all parse alike. The script is the
  * first line of standard input, so it appears in no process list. The script's output is enclosed in two
@@ -12,7 +12,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -21,142 +20,6 @@
 #include "util/printable.h"
 #include "util/save.h"
 #include "util/spawn.h"
-
-/* ---- scripts and ssh command lines ---- */
-
-void gn_script_add(struct gn_script *s, const char *fmt, ...)
-{
-	char *text;
-	va_list ap;
-
-	va_start(ap, fmt);
-	const int n = vasprintf(&text, fmt, ap);
-
-	va_end(ap);
-	if (n < 0 || !gn_buffer_add(&s->text, text, (size_t)n + 1, SIZE_MAX))
-		gn_out_of_memory();
-	s->text.n--;
-	free(text);
-}
-
-static const char *quote(struct gn_script *s, const char *before, const char *text)
-{
-	char *word = gn_arena_alloc(&s->words, strlen(before) + 4 * strlen(text) + 3);
-	char *to = stpcpy(word, before);
-
-	for (*to++ = '\''; *text; *to++ = *text++) {
-		if (*text == '\'')
-			to = stpcpy(to, "'\\'");
-	}
-	*to = '\'';
-	return word;
-}
-
-const char *gn_script_word(struct gn_script *s, const char *text)
-{
-	return quote(s, "", text);
-}
-
-const char *gn_script_path(struct gn_script *s, const char *path)
-{
-	if (path[0] == '~' && (!path[1] || path[1] == '/'))
-		return quote(s, "\"$HOME\"", path + 1);
-	return quote(s, *path == '-' ? "./" : "", path);
-}
-
-void gn_script_done(struct gn_script *s)
-{
-	gn_buffer_done(&s->text);
-	gn_arena_done(&s->words);
-}
-
-/* ssh parses an -o option as a line of ssh_config(5), so the path must be quoted and escaped. */
-static const char *file_option(struct gn_arena *arena, const char *name, const char *path)
-{
-	char *escaped = gn_arena_alloc(arena, 2 * strlen(path) + 1);
-
-	for (char *to = escaped; *path; *to++ = *path++) {
-		if (strchr("%\"\\", *path))
-			*to++ = *path == '%' ? '%' : '\\';
-	}
-	return gn_arena_format(arena, "-o%s=\"%s\"", name, escaped);
-}
-
-static int check_word(const char *what, const char *word, struct gn_err *err)
-{
-	const char *error = gn_machine_name_error(word);
-
-	return error ? gn_fail(err, -EINVAL, "the ssh %s name %s", what, error) : 0;
-}
-
-int gn_ssh_arguments(const struct gn_machine *m, const char *command, struct gn_arena *arena,
-		     const char *ret[GN_SSH_ARGUMENTS], struct gn_err *err)
-{
-	static const char *const always[] = {
-		"ssh",
-		"-Tx",
-		"-oBatchMode=yes",
-		"-oStrictHostKeyChecking=yes",
-		"-oClearAllForwardings=yes",
-		"-oRemoteCommand=none",
-		"-oLogLevel=ERROR",
-		"-oConnectTimeout=30",
-		"-oServerAliveInterval=20",
-	};
-	const char **next = mempcpy(ret, always, sizeof(always));
-
-	if (check_word("host", m->host ? m->host : "", err) < 0 ||
-	    (m->user && check_word("user", m->user, err) < 0))
-		return -EINVAL;
-	if (m->key && *m->key != '~' && access(m->key, R_OK) < 0)
-		return gn_fail(err, -EACCES, "cannot read the ssh key %s: %m", m->key);
-	if (m->ssh_config)
-		*next++ = gn_arena_format(arena, "-F%s", m->ssh_config);
-	if (m->port)
-		*next++ = gn_arena_format(arena, "-p%u", m->port);
-	if (m->user)
-		*next++ = gn_arena_format(arena, "-l%s", m->user);
-	if (m->key) {
-		*next++ = file_option(arena, "IdentityFile", m->key);
-		*next++ = "-oIdentitiesOnly=yes";
-	}
-	if (m->known_hosts)
-		*next++ = file_option(arena, "UserKnownHostsFile", m->known_hosts);
-	memcpy(next, (const char *[]){ "--", m->host, command, NULL }, 4 * sizeof(*next));
-	return 0;
-}
-
-/* Derive an error message from @errors, the standard error of a failed ssh, which is modified in place.
- * Return: -EACCES or -ENOTCONN. */
-static int ssh_failure(const struct gn_machine *m, char *errors, struct gn_err *err)
-{
-	static const struct {
-		const char *pattern, *meaning;
-	} refusals[] = {
-		{ "IDENTIFICATION HAS CHANGED",
-		  "has a different host key than the known one; ask its administrator why "
-		  "before you remove the old key with ssh-keygen -R" },
-		{ "Host key verification failed",
-		  "has an unknown host key; log in once with ssh and verify the fingerprint" },
-		{ "UNPROTECTED PRIVATE KEY", "was not offered your private key because other users can "
-					     "read the file; run chmod 600 on it" },
-		{ "Permission denied (", "refused the login; check the user and the key, and load a "
-					 "key that has a passphrase with ssh-add" },
-		{ "Too many authentication failures",
-		  "refused the login after too many keys were tried; specify "
-		  "the right key in the machine's settings" },
-	};
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(refusals); i++) {
-		if (strstr(errors, refusals[i].pattern))
-			return gn_fail(err, -EACCES, "%s %s", m->host, refusals[i].meaning);
-	}
-	const char *line = gn_shell_one_line(errors);
-
-	return gn_fail(err, -ENOTCONN, "%s", *line ? line : "the connection was lost");
-}
-
-/* ---- running a script ---- */
 
 #define READER "IFS= read -r gn_line && eval \"$gn_line\""
 /* limit for ssh to exit, since it waits for the script's background processes */
@@ -379,7 +242,7 @@ static int evaluate_result(const struct gn_machine *m, const struct session *s, 
 	if (output->n_marks)
 		return gn_fail(err, -ENOTCONN, "the connection was lost");
 	if (m->type == GN_MACHINE_SSH && (c->status == GN_SSH_FAILED || WIFSIGNALED(s->status)))
-		return ssh_failure(m, c->errors.text, err);
+		return gn_ssh_failure(m, c->errors.text, err);
 	return gn_fail(err, -EPROTO, "%s exited with status %d before running any command%s%s",
 		       m->setup ? "the login shell or the setup commands" : "the login shell", c->status,
 		       c->errors.n || c->output.n ? ": " : "",

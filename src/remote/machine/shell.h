@@ -14,6 +14,10 @@ enum { GN_SSH_ARGUMENTS = 24, GN_SSH_FAILED = 255 };
 int gn_ssh_arguments(const struct gn_machine *m, const char *command, struct gn_arena *arena,
 		     const char *ret[GN_SSH_ARGUMENTS], struct gn_err *err);
 
+/* Derive an error message from @errors, the standard error of a failed ssh, which is modified in place.
+ * Return: -EACCES or -ENOTCONN. */
+int gn_ssh_failure(const struct gn_machine *m, char *errors, struct gn_err *err);
+
 /* A shell script under construction. Zero-initialize the struct. */
 struct gn_script {
 	struct gn_buffer text; /* NUL-terminated */
