@@ -162,101 +162,6 @@ static void plan_series(struct gn_study_planning *p)
 	number_runs(p);
 }
 
-/* ---- hashes of the inputs, which reveal changes while a study runs or before it resumes ---- */
-
-/* Return: 0 or -errno. */
-static int hash_file(const char *path, uint64_t *ret)
-{
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
-	char buf[1 << 16];
-	size_t n;
-
-	if (!f)
-		return -errno;
-	*ret = GN_HASH_START;
-	while ((n = fread(buf, 1, sizeof(buf), f)))
-		*ret = gn_hash_bytes(*ret, buf, n);
-	return ferror(f) ? -EIO : 0;
-}
-
-static const struct gn_study_file *find_file(const struct gn_study_file *files, uint32_t n, const char *path)
-{
-	for (uint32_t i = 0; i < n; i++) {
-		if (!strcmp(files[i].path, path))
-			return &files[i];
-	}
-	return NULL;
-}
-
-static void add_file(struct gn_study_planning *p, const char *path, struct gn_location place)
-{
-	struct gn_study_file f = { .path = gn_arena_copy(&p->arena, path, strlen(path)) };
-	const int r = hash_file(path, &f.hash);
-
-	if (r)
-		gn_diag_error(p->diag, place, "cannot read \"%s\": %s", path, strerror(-r));
-	*GN_APPEND(p->files, p->p.n_files, p->cap_files) = f;
-}
-
-/*
- * Hash the topology @t of the parameter combination number @point, and the files that the topology refers
- * to, so that later changes can be detected. An unreadable file is reported at the location @place in the
- * study file.
- */
-static void hash_inputs(struct gn_study_planning *p, uint32_t point, const struct gn_topology *t,
-			struct gn_location place)
-{
-	uint64_t *hash = &p->points[point].topology;
-	const char *path;
-
-	*hash = gn_topology_hash(t);
-	p->p.topologies = gn_hash_bytes(p->p.topologies, hash, sizeof(*hash));
-	for (size_t i = 0; (path = gn_topology_file(t, i)); i++)
-		if (!find_file(p->files, p->p.n_files, path))
-			add_file(p, path, place);
-}
-
-int gn_study_fail_changed(const char *what, struct gn_err *err)
-{
-	return gn_fail(err, -EINVAL,
-		       "%s has changed since the study started; undo the change, "
-		       "or start over in another directory",
-		       what);
-}
-
-/* Check that the topology @t of @run and its input files are unchanged since the plan was loaded. Return:
- * 0; -EINVAL if something has changed; -Exxx. */
-static int check_unchanged(const struct gn_study_plan *p, uint32_t run, const struct gn_topology *t,
-			   struct gn_err *err)
-{
-	uint64_t hash;
-	const char *path;
-
-	if (gn_topology_hash(t) != p->points[gn_study_point_of(p, run)].topology)
-		return gn_study_fail_changed("the topology", err);
-	for (size_t i = 0; (path = gn_topology_file(t, i)); i++) {
-		const struct gn_study_file *f = find_file(p->files, p->n_files, path);
-		int r = f ? hash_file(path, &hash) : 0;
-
-		if (r)
-			return gn_fail(err, r, "cannot read \"%s\": %s", path, strerror(-r));
-		if (!f || hash != f->hash)
-			return gn_study_fail_changed(path, err);
-	}
-	return 0;
-}
-
-int gn_study_load_checked(const struct gn_study_plan *p, uint32_t run, struct gn_topology **ret,
-			  struct gn_err *err)
-{
-	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines diags = { 0 };
-	const int r = gn_study_load_run(p, run, ret, &diags);
-
-	if (r)
-		return gn_fail(err, r, "%s", diags.n ? diags.lines[0] : strerror(-r));
-	return check_unchanged(p, run, *ret, err);
-}
-
 /* ---- the Cartesian product ---- */
 
 static bool count_points(struct gn_study_planning *p, uint32_t *ret)
@@ -426,7 +331,7 @@ static void record_topology(struct gn_study_planning *p, struct gn_study_entry *
 	note_origin(p, point, t);
 	if (!point)
 		p->p.topology = gn_strdup(gn_topology_resolved(t));
-	hash_inputs(p, point, t, e->place);
+	gn_study_hash_inputs(p, point, t, e->place);
 }
 
 static int check_point(struct gn_study_planning *p, struct gn_study_entry *e, uint32_t number,
@@ -561,61 +466,4 @@ int gn_study_plan_extend(struct gn_study_plan *p, uint64_t runs, struct gn_err *
 			       runs, pass, most, pass);
 	p->n_runs = (uint32_t)(runs + pass - 1) / pass * pass;
 	return 0;
-}
-
-uint32_t gn_study_point_of(const struct gn_study_plan *p, uint32_t run)
-{
-	return GN_BISECT(i, 1, p->n_points, p->points[i].first_run <= run % p->runs_per_pass) - 1;
-}
-
-int gn_study_load_run(const struct gn_study_plan *p, uint32_t run, struct gn_topology **ret,
-		      struct gn_diag_lines *diags)
-{
-	const struct gn_study_point *at = &p->points[gn_study_point_of(p, run)];
-	const uint64_t seed = gn_study_seed_of(p, run);
-	struct gn_load_options o = p->load;
-
-	o.sets = at->sets;
-	o.n_sets = at->n_sets;
-	o.seed = &seed;
-	o.live = p->series[at->series].live;
-	return gn_topology_load(&o, ret, diags);
-}
-
-const char *gn_study_point_text(const struct gn_study_plan *p, uint32_t point, char buf[GN_STUDY_POINT_TEXT])
-{
-	const struct gn_study_point *at = &p->points[point];
-	const struct gn_study_series *s = &p->series[at->series];
-
-	snprintf(buf, GN_STUDY_POINT_TEXT, "%s%s, n = %" PRIu32, s->label, s->live ? " (live)" : "", at->n);
-	return buf;
-}
-
-/* Return the command line that reproduces a run; the caller frees it. Return NULL if the topology is
- * embedded in the study file. */
-static char *reproduction_command(const struct gn_study_plan *p, uint32_t run)
-{
-	const struct gn_study_point *at = &p->points[gn_study_point_of(p, run)];
-	struct gn_string text;
-
-	if (p->load.within)
-		return NULL;
-	FILE *f = gn_string_begin(&text);
-
-	fprintf(f, "gossipnet %s %s", p->series[at->series].live ? "run" : "sim", p->load.file);
-	for (uint32_t i = 0; i < at->n_sets; i++)
-		fprintf(f, " --set '%s'", at->sets[i]);
-	fprintf(f, " --seed %" PRIu64, gn_study_seed_of(p, run));
-	return gn_string_finish(&text);
-}
-
-int gn_study_fail_run(const struct gn_study_plan *p, uint32_t run, int code, const char *why,
-		      struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *command = reproduction_command(p, run);
-	char point[GN_STUDY_POINT_TEXT];
-
-	return gn_fail(err, code, "run %" PRIu32 " (%s, seed %" PRIu64 "): %s%s%s", run + 1,
-		       gn_study_point_text(p, gn_study_point_of(p, run), point), gn_study_seed_of(p, run),
-		       why, command ? "; to reproduce it: " : "", command ? command : "");
 }

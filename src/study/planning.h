@@ -71,3 +71,11 @@ struct gn_study_planning {
 
 /* Parse the study @file into @p->entries, one per item of its `series:` list. Diagnostics go to @p->diag. */
 void gn_study_file_read(struct gn_study_planning *p, const char *file);
+
+/*
+ * Hash the topology @t of the parameter combination number @point, and the files that the topology refers
+ * to, so that later changes can be detected. An unreadable file is reported at the location @place in the
+ * study file.
+ */
+void gn_study_hash_inputs(struct gn_study_planning *p, uint32_t point, const struct gn_topology *t,
+			  struct gn_location place);

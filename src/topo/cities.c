@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Estimates the delays between the built-in cities. Cables do not follow the great circle between every two
- * cities: for example, traffic between Europe and East Asia goes around Asia or across America. The model
- * therefore assigns each city to basins, which are areas that cables cross directly. A route consists of
- * great circles within basins, and changes basins at hubs.
- */
+/* The built-in map of the world: a catalog of cities, which are found by name or position, with the delays
+ * between them. Cables do not always follow the great circle: for example, traffic between Europe and East
+ * Asia goes around Asia or across America. Each city therefore belongs to basins, which are areas that
+ * cables cross directly. A route consists of great circles within basins, and changes basins at hubs. */
 #include "topo/cities.h"
 
 #include <ctype.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Looks up the interfaces of a planned Ethernet network and their properties. */
 #include "topo/ethernet.h"
 
 const struct gn_interface *gn_next_interface(const struct gn_topology *t, const struct gn_interface *i)

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: MIT */
+/* Finds and expands variables such as $NAME in the templates of an exchange. */
 #include "topo/exchange.h"
 
 #include <ctype.h>
 #include <string.h>
 
-#include "config/units.h"
-#include "util/printable.h"
 #include "util/util.h"
-
-/* ---- templates ---- */
 
 /* Return whether the @left bytes at @dollar begin with the variable @name. */
 static bool is_variable(const char *dollar, size_t left, const char *name)
@@ -92,40 +89,6 @@ bool gn_exchange_uses(const struct gn_exchange_plan *plan, const char *name)
 		if (gn_template_uses(texts[i], name))
 			return true;
 	return any_uses(plan->headers, name) || any_uses(plan->command, name);
-}
-
-/* ---- URLs ---- */
-
-static bool is_port(const char *text)
-{
-	uint64_t port;
-
-	return strchr(text, '$') || (gn_parse_u64(text, &port) && port && port <= UINT16_MAX);
-}
-
-const char *gn_url_parse(const char *url, char ret[GN_URL_HOST_SIZE])
-{
-	char authority[256];
-
-	if (strncmp(url, "http://", strlen("http://")) && strncmp(url, "https://", strlen("https://")))
-		return "it must begin with http:// or https://";
-	if (strchr(url, ' ') || gn_has_control(url))
-		return "it contains white space; write %20 for a space";
-	url = strchr(url, '/') + 2;
-	if (snprintf(authority, sizeof(authority), "%.*s", (int)strcspn(url, "/?#"), url) >= 256)
-		return "its host is too long";
-	const char *at = strrchr(authority, '@'), *host = at ? at + 1 : authority;
-	const bool bracket = *host == '[';
-	const size_t n = strcspn(host += bracket, bracket ? "]" : ":");
-
-	if (!n || (bracket && !host[n]))
-		return "it has no valid host";
-	const char *port = host + n + bracket;
-
-	if (*port && (*port != ':' || !is_port(port + 1)))
-		return "its port must be a number from 1 to 65535";
-	snprintf(ret, GN_URL_HOST_SIZE, "%.*s", (int)n, host);
-	return NULL;
 }
 
 char *gn_url_expand(const char *url, const struct gn_named_text *variables)

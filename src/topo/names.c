@@ -132,21 +132,3 @@ void gn_names_done(struct gn_names *t)
 	free(t->slots);
 	*t = (struct gn_names){ 0 };
 }
-
-int gn_compare_ids(const void *pa, const void *pb)
-{
-	const uint32_t *a = pa, *b = pb;
-
-	return (*a > *b) - (*a < *b);
-}
-
-uint32_t gn_sort_unique_ids(uint32_t *ids, uint32_t n)
-{
-	uint32_t kept = 0;
-
-	qsort(ids, n, sizeof(*ids), gn_compare_ids);
-	for (uint32_t i = 0; i < n; i++)
-		if (!kept || ids[kept - 1] != ids[i])
-			ids[kept++] = ids[i];
-	return kept;
-}

@@ -57,9 +57,3 @@ static inline bool gn_name_includes(const struct gn_name *name, uint32_t node)
 {
 	return node - name->first < name->count && (!name->only || name->only[node - name->first]);
 }
-
-/* Compare two uint32_t values, such as node IDs, for qsort() and bsearch(). */
-int gn_compare_ids(const void *pa, const void *pb);
-
-/* Sort the @n values of @ids in ascending order and remove duplicates. Return how many remain. */
-uint32_t gn_sort_unique_ids(uint32_t *ids, uint32_t n);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Lookups in the settings of programs: health, dependencies, environment and sysctls. */
-#include <ctype.h>
+/* Looks up the planned settings of a node's program. */
 #include <string.h>
 
 #include "topo/topology.h"
@@ -46,39 +45,4 @@ bool gn_program_defines(const struct gn_program *program, const char *name)
 		if (!strcmp(program->environment[i].name, name))
 			return true;
 	return false;
-}
-
-bool gn_sysctl_is_simulated(const struct gn_sysctl *s)
-{
-	return !strcmp(s->path, GN_SYSCTL_SLOW_START_AFTER_IDLE) || !strcmp(s->path, GN_SYSCTL_TCP_WMEM);
-}
-
-bool gn_sysctl_read_numbers(const char *text, uint32_t index, uint64_t *ret)
-{
-	char *end;
-
-	for (uint32_t i = 0; isdigit((unsigned char)*(text += strspn(text, " \t"))); i++, text = end) {
-		const uint64_t number = strtoull(text, &end, 0);
-
-		if (i == index)
-			*ret = number;
-	}
-	return !*text;
-}
-
-const char *gn_sysctl_value(const struct gn_sysctl *list, const char *path)
-{
-	for (; list && list->name; list++)
-		if (!strcmp(list->path, path))
-			return list->value;
-	return NULL;
-}
-
-uint64_t gn_sysctl_number(const struct gn_sysctl *list, const char *path, uint32_t index, uint64_t otherwise)
-{
-	const char *text = gn_sysctl_value(list, path);
-
-	if (text)
-		gn_sysctl_read_numbers(text, index, &otherwise);
-	return otherwise;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Names the service that uses a TCP or UDP port. */
 #include "topo/usage.h"
 
 #include <netinet/in.h>

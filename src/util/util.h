@@ -128,3 +128,9 @@ const char *gn_nearest(const char *word, const char *(*next)(const void *ctx, si
 
 /* Return whether @path is the directory @dir or lies below it. */
 bool gn_is_below(const char *path, const char *dir);
+
+/* Compare two uint32_t values, such as node IDs, for qsort() and bsearch(). */
+int gn_compare_ids(const void *pa, const void *pb);
+
+/* Sort the @n values of @ids in ascending order and remove duplicates. Return how many remain. */
+uint32_t gn_sort_unique_ids(uint32_t *ids, uint32_t n);

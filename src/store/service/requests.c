@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Reads the clients of a run and their requests from run.db. */
 #include "store/service/requests.h"
 
 #include <string.h>
@@ -26,14 +27,6 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 						 .name = gn_strdup(gn_db_string(q, 6)) };
 	}
 	return r;
-}
-
-/* Compare two int64_t values, or two structs by their first member, which has that type. */
-static int compare_first(const void *a, const void *b)
-{
-	const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
 }
 
 static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
@@ -66,53 +59,6 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 	return 0;
 }
 
-/* Find the end of the consecutive failures of one kind of access that begin with the request @first. Return:
- * whether the requests around them have not failed. */
-static bool fails_alone(const struct gn_past_client *c, enum gn_access access, size_t first,
-			size_t *ret_after)
-{
-	const struct gn_past_request *all = c->requests;
-	size_t i = first;
-
-	while (i < c->n && gn_has_access(&all[i], access) && gn_has_failed(&all[i]))
-		i++;
-	*ret_after = i;
-	return !(first && gn_has_failed(&all[first - 1])) && !(i < c->n && gn_has_failed(&all[i]));
-}
-
-/*
- * While one kind of @access keeps failing, the successes of the others do not end the outage. Mark those
- * between two consecutive failures of that kind, and those after the last two. Two outages of the whole
- * service are not joined in this way, because the kind may be too rare to have been tried between them.
- */
-static void mark_partial_outages(struct gn_past_client *c, enum gn_access access)
-{
-	size_t failures = 0, after = 0;
-	bool was_alone = false;
-
-	for (size_t i = 0; i < c->n; i++) {
-		const struct gn_past_request *r = &c->requests[i];
-
-		if (!gn_has_access(r, access) || i < after)
-			continue;
-		if (!gn_has_failed(r)) {
-			failures = 0;
-			continue;
-		}
-		const size_t from = after;
-		const bool is_alone = fails_alone(c, access, i, &after);
-
-		for (size_t k = from; failures && (is_alone || was_alone) && k < i; k++)
-			c->requests[k].failing = access;
-		failures += after - i;
-		c->needs[access] |= is_alone;
-		was_alone = is_alone;
-	}
-	c->needs[access] |= failures > 0;
-	for (size_t k = after; failures > 1 && was_alone && k < c->n; k++)
-		c->requests[k].failing = access;
-}
-
 int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
 {
 	int r = read_clients(db, name, ret, err);
@@ -127,19 +73,20 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 		" NATURAL LEFT JOIN (SELECT NULL AS connect_ns, NULL AS operation)",
 		GN_NO_ARGS, r, err) {
 		const int64_t id = sqlite3_column_int64(q, 0);
-		struct gn_past_client *c = bsearch(&id, ret->all, ret->n, sizeof(*ret->all), compare_first);
+		struct gn_past_client *c =
+			bsearch(&id, ret->all, ret->n, sizeof(*ret->all), gn_compare_times);
 
 		if (c && add_request(c, q))
 			return gn_fail(err, -ENOMEM, "out of memory");
 	}
 	for (struct gn_past_client *c = ret->all; c < ret->all + ret->n; c++) {
 		if (c->n)
-			qsort(c->requests, c->n, sizeof(*c->requests), compare_first);
+			qsort(c->requests, c->n, sizeof(*c->requests), gn_compare_times);
 		c->needs[GN_READ_ACCESS] |= c->n_reads > c->n / RARE_READS;
 		/* The cas comes first, so that a failure of all writes is named so. */
-		mark_partial_outages(c, GN_CAS_ACCESS);
-		mark_partial_outages(c, GN_READ_ACCESS);
-		mark_partial_outages(c, GN_WRITE_ACCESS);
+		gn_mark_partial_outages(c, GN_CAS_ACCESS);
+		gn_mark_partial_outages(c, GN_READ_ACCESS);
+		gn_mark_partial_outages(c, GN_WRITE_ACCESS);
 	}
 	return r;
 }
@@ -151,26 +98,4 @@ void gn_past_clients_done(struct gn_past_clients *c)
 		free(c->all[i].requests);
 	}
 	free(c->all);
-}
-
-void gn_sort_times(int64_t *values, size_t n)
-{
-	qsort(values, n, sizeof(*values), compare_first);
-}
-
-size_t gn_sorted_latencies(const struct gn_past_request *requests, size_t n, int64_t *ret)
-{
-	size_t found = 0;
-
-	for (size_t i = 0; i < n; i++)
-		if (requests[i].outcome == GN_PAST_OK)
-			ret[found++] = requests[i].ended - requests[i].sent;
-	gn_sort_times(ret, found);
-	return found;
-}
-
-int64_t gn_lower_median(int64_t *values, size_t n)
-{
-	gn_sort_times(values, n);
-	return n ? gn_percentile(values, n, GN_P50) : 0;
 }

@@ -55,6 +55,24 @@ static int analyze_runs(sqlite3 *db, struct gn_err *err)
 	return r;
 }
 
+/* The caller zeroes @ret, and releases it even after a failure. */
+static int analyzed_study_load(sqlite3 *db, struct gn_analyzed_study *ret, struct gn_err *err)
+{
+	const int r = gn_grid_load(db, &ret->grid, err);
+
+	if (r)
+		return r;
+	ret->db = db;
+	ret->plots = gn_lines_find(&ret->grid, &ret->n_plots);
+	return gn_metrics_load(db, &ret->metrics, &ret->n_metrics, err);
+}
+
+static void analyzed_study_done(struct gn_analyzed_study *s)
+{
+	free(s->metrics);
+	gn_grid_done(&s->grid);
+}
+
 static int write_report(const void *study, FILE *f, struct gn_err *err)
 {
 	return gn_study_write_report(study, f, err);
@@ -62,12 +80,12 @@ static int write_report(const void *study, FILE *f, struct gn_err *err)
 
 int gn_study_analyze(sqlite3 *db, const char *dir, struct gn_err *err)
 {
-	GN_CLEANUP(gn_analyzed_study_done) struct gn_analyzed_study s = { 0 };
+	GN_CLEANUP(analyzed_study_done) struct gn_analyzed_study s = { 0 };
 	GN_CLEANUP(gn_free_p)
 	char *report = gn_format("%s/report.md", dir), *html = gn_format("%s/report.html", dir);
 	int r = analyze_runs(db, err);
 
-	r = r ? r : gn_analyzed_study_load(db, &s, err);
+	r = r ? r : analyzed_study_load(db, &s, err);
 	r = r ? r : gn_save(report, write_report, &s, err);
 	r = r ? r : gn_study_estimates_save(&s, dir, err);
 	r = r ? r : gn_study_html(&s, html, err);
@@ -101,12 +119,12 @@ int gn_study_html_from_dir(const char *dir, const char *out, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/study.db", dir);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	GN_CLEANUP(gn_db_close_p) sqlite3 *copy = NULL;
-	GN_CLEANUP(gn_analyzed_study_done) struct gn_analyzed_study s = { 0 };
+	GN_CLEANUP(analyzed_study_done) struct gn_analyzed_study s = { 0 };
 	int r = gn_database_open(path, GN_STUDY_SCHEMA_VERSION, &db, err);
 
 	if (!r && !is_analyzed(db))
 		r = analyzed_copy(db, &copy, err);
-	r = r ? r : gn_analyzed_study_load(copy ? copy : db, &s, err);
+	r = r ? r : analyzed_study_load(copy ? copy : db, &s, err);
 	return r ? r : gn_study_html(&s, out, err);
 }
 

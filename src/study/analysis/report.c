@@ -586,20 +586,3 @@ int gn_study_write_conclusions(sqlite3 *db, FILE *f, struct gn_err *err)
 	each(&r, TALLY("comparisons between points", "difference"), 0, line);
 	return r.failed;
 }
-
-int gn_analyzed_study_load(sqlite3 *db, struct gn_analyzed_study *ret, struct gn_err *err)
-{
-	const int r = gn_grid_load(db, &ret->grid, err);
-
-	if (r)
-		return r;
-	ret->db = db;
-	ret->plots = gn_lines_find(&ret->grid, &ret->n_plots);
-	return gn_metrics_load(db, &ret->metrics, &ret->n_metrics, err);
-}
-
-void gn_analyzed_study_done(struct gn_analyzed_study *s)
-{
-	free(s->metrics);
-	gn_grid_done(&s->grid);
-}

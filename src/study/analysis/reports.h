@@ -15,10 +15,6 @@ struct gn_analyzed_study {
 	size_t n_plots;
 };
 
-/* The caller zeroes @ret, and releases it even after a failure. */
-int gn_analyzed_study_load(sqlite3 *db, struct gn_analyzed_study *ret, struct gn_err *err);
-void gn_analyzed_study_done(struct gn_analyzed_study *s);
-
 /* Write the text of report.md, or only its sections "Estimates" and "Differences". */
 int gn_study_write_report(const struct gn_analyzed_study *s, FILE *f, struct gn_err *err);
 int gn_study_estimates_report(const struct gn_analyzed_study *s, FILE *f, struct gn_err *err);

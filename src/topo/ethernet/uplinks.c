@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Plans multihomed hosts and the routing tables that a packet's source address selects. routes.c computes
- * the routes of the main table; this file ranks the interfaces before that, and fills the other tables after
- * it.
- */
+/* Plans multihomed hosts and the routing tables that a packet's source address selects. The interfaces are
+ * ranked before automatic_routes.c completes the main table, and the other tables are filled after that. */
 #include "topo/ethernet/planning.h"
 
 /* Automatic routes yield to written ones, including IPv6 routes without a metric. */

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Selects the nodes that gossip and the seed members through which they join, and checks which `gossip:` keys
- * apply to them and to the overlay.
- */
-#include <inttypes.h>
-
+/* Selects the nodes that gossip, including the seed members through which the others join. */
 #include "topo/gossip/gossip.h"
 #include "topo/schedule/schedule.h"
 
@@ -111,15 +106,9 @@ static void select_written(struct gn_planning *p, const struct gn_field *written
 		select_name(p, written, list.of[i], ret);
 }
 
-struct counts {
-	uint32_t hosts, programs; /* hosts without a program; nodes with a program */
-	bool informed;		  /* some programs report the events that they receive */
-	bool maelstrom, others;	  /* some report through the Maelstrom protocol; some by other means */
-};
-
-static struct counts count_nodes(const struct gn_planning *p)
+static struct gn_gossip_census count_nodes(const struct gn_planning *p)
 {
-	struct counts c = { 0 };
+	struct gn_gossip_census c = { 0 };
 
 	for (uint32_t i = 0; i < p->t.n_groups; i++) {
 		const struct gn_group *g = &p->groups[i];
@@ -134,9 +123,7 @@ static struct counts count_nodes(const struct gn_planning *p)
 	return c;
 }
 
-/* Return whether gossip is off: a file with commands, checks, clients or explicit addresses must request
- * gossip or events. */
-static bool is_without_gossip(const struct gn_planning *p)
+bool gn_gossip_is_off(const struct gn_planning *p)
 {
 	return (gn_planning_has_commands(p) || gn_planning_is_checked(p) || p->raw->clients.at ||
 		p->explicit_addressing) &&
@@ -145,9 +132,9 @@ static bool is_without_gossip(const struct gn_planning *p)
 
 /* Select the default members: the programs that report events or, if there are none, the hosts without a
  * program. A single such host among programs has no peer, so it does not gossip. */
-static void select_members(struct gn_planning *p, const struct counts *c, struct spans *ret)
+static void select_members(struct gn_planning *p, const struct gn_gossip_census *c, struct spans *ret)
 {
-	if (!c->informed && (is_without_gossip(p) || (c->programs && c->hosts < 2)))
+	if (!c->informed && (gn_gossip_is_off(p) || (c->programs && c->hosts < 2)))
 		return;
 	for (uint32_t i = 0; i < p->t.n_groups; i++) {
 		const struct gn_group *g = &p->groups[i];
@@ -207,114 +194,11 @@ static int number_members(struct gn_planning *p, struct spans *t)
 	return 0;
 }
 
-static void report_foreign_key(struct gn_planning *p, const struct gn_key *k, const struct gn_yaml *y)
-{
-	struct gn_word_list owners = { .n = 0 };
-
-	for (size_t i = 0; gn_overlay_names[i]; i++) {
-		if (k->overlays & 1u << i)
-			gn_word_list_add(&owners, gn_overlay_names[i]);
-	}
-	gn_key_error(p, y, "the key \"%s\" applies only to these overlays: %s", k->name, owners.text);
-}
-
-/* Report keys that the overlay does not accept, and required keys that are missing. */
-static void check_overlay_keys(struct gn_planning *p, const struct gn_raw_gossip *g)
-{
-	const struct gn_schema *s = &gn_gossip_schema;
-	const struct gn_location at = gn_location_of(&g->overlay, &g->raw);
-	const unsigned bit = 1u << p->t.gossip.overlay;
-
-	for (size_t i = 0; i < s->n; i++) {
-		const struct gn_key *k = &s->keys[i];
-		const struct gn_field *f = gn_field_of(g, k);
-
-		if (f->at && k->overlays && !(k->overlays & bit))
-			report_foreign_key(p, k, f->at);
-		if (!f->at && k->needed & bit)
-			gn_diag_error(p->diag, at, "the %s overlay needs the key \"%s\"", g->overlay.text,
-				      k->name);
-	}
-}
-
-static void check_members(struct gn_planning *p, const struct gn_raw_gossip *g)
-{
-	uint32_t n = p->t.gossip.n_members;
-
-	if (n < 2)
-		gn_diag_error(p->diag, g->on.at ? g->on.at->loc : gn_planning_start(p),
-			      "gossip needs at least two nodes%s, but %s %u", g->on.at ? "" : " of kind host",
-			      g->on.at ? "\"gossip.on\" selects" : "the topology has", n);
-	else if (g->fanout.number > n - 1)
-		gn_diag_error(p->diag, gn_location_of(&g->fanout, &g->raw),
-			      "fanout %" PRIu64 " is too large: each node has only %u peers",
-			      g->fanout.number, n - 1);
-}
-
-/* When no gossip process runs, report the error @why for every `gossip:` key except those in @words and,
- * if @overlay_keys is set, the overlay's keys. */
-static void reject_other_keys(struct gn_planning *p, const char *words, bool overlay_keys, const char *why)
-{
-	const struct gn_yaml *gossip = p->raw->gossip.at;
-
-	for (const struct gn_yaml *y = gossip && gossip->kind == GN_YAML_MAP ? gossip->first : NULL; y;
-	     y = y->next) {
-		const struct gn_key *k = gn_key_find(&gn_gossip_schema, y->key);
-
-		if (!k || (!(overlay_keys && k->overlays) && !gn_has_word(words, k->name)))
-			gn_key_error(p, y, "%s", why);
-	}
-}
-
-/* Check `gossip:` for Maelstrom programs, which receive the overlay as their list of neighbors. */
-static void check_maelstrom_keys(struct gn_planning *p, const struct gn_raw_gossip *g)
-{
-	reject_other_keys(p, "overlay port", true,
-			  "with Maelstrom programs, the \"gossip\" section accepts only "
-			  "\"overlay\", the overlay's keys, \"port\" and \"spare_events\"");
-	if (g->overlay.bad || p->members_invalid)
-		return;
-	check_overlay_keys(p, g);
-	if (p->t.gossip.n_members >= 2)
-		gn_overlay_check_values(p);
-}
-
-/* Validate the `gossip:` keys that select the members and the overlay. */
-static void check_gossip(struct gn_planning *p, const struct gn_raw_gossip *g, const struct counts *c)
-{
-	if (c->maelstrom && c->others)
-		gn_diag_error(p->diag, gn_planning_start(p),
-			      "programs with \"speaks: maelstrom\" cannot be mixed "
-			      "with programs that have the key \"informed\", because "
-			      "the two kinds report received events differently");
-	if (c->maelstrom)
-		check_maelstrom_keys(p, g);
-	else if (c->informed)
-		reject_other_keys(p, "spare_events", false,
-				  "this gossip key has no effect because programs with the key \"informed\" "
-				  "spread the events themselves and replace the gossip processes");
-	else if (c->programs && !p->t.gossip.n_members && !p->members_invalid)
-		reject_other_keys(p, "", false,
-				  "no host gossips, because the hosts run programs; "
-				  "list the gossiping hosts in \"gossip.on\"");
-	if (c->programs && p->t.log == GN_RECORDS_COVERAGE)
-		gn_value_error(p, p->raw->log.at,
-			       "\"log: coverage\" works only in simulations, which cannot run programs");
-	if (c->informed || is_without_gossip(p) || (c->programs && !p->t.gossip.n_members))
-		return;
-	if (!p->members_invalid)
-		check_members(p, g);
-	if (!g->overlay.bad)
-		check_overlay_keys(p, g);
-	if (!g->overlay.bad && !p->members_invalid && p->t.gossip.n_members >= 2)
-		gn_overlay_check_values(p);
-}
-
 int gn_planning_members(struct gn_planning *p)
 {
 	const struct gn_raw_gossip *g = p->raw->gossip.items;
 	const struct gn_field *on = g->on.items;
-	const struct counts counts = count_nodes(p);
+	const struct gn_gossip_census counts = count_nodes(p);
 	const bool written = g->on.at && !counts.informed;
 	size_t before = gn_diag_count(p->diag);
 	struct spans spans = { 0 };
@@ -333,6 +217,6 @@ int gn_planning_members(struct gn_planning *p)
 	/* The member count is meaningless if nodes are missing because of earlier errors. */
 	p->members_invalid = p->nodes_missing || g->on.bad || gn_diag_count(p->diag) != before;
 	p->t.gossip.overlay = (enum gn_overlay)g->overlay.number;
-	check_gossip(p, g, &counts);
+	gn_gossip_check_keys(p, g, &counts);
 	return 0;
 }

@@ -183,8 +183,7 @@ static void decode_parameter(struct gn_planning *p, const struct gn_parameter *k
 			       gn_parameter_text(k, k->min, min), gn_parameter_text(k, k->max, max), y->text);
 }
 
-/* Return the YAML value that the file sets for a key of `gossip:`, or NULL. */
-static const struct gn_yaml *find_written(const struct gn_planning *p, const char *key)
+const struct gn_yaml *gn_gossip_written(const struct gn_planning *p, const char *key)
 {
 	const struct gn_yaml *gossip = p->raw->gossip.at;
 
@@ -197,7 +196,7 @@ static bool applies(const struct gn_planning *p, const struct gn_protocol *q, co
 	const struct gn_parameter *k = preset->parameter ? gn_parameter_find(q, preset->parameter) : NULL;
 
 	return !preset->parameter ||
-	       (k && find_written(p, k->name) && values[k - q->parameters] == preset->is);
+	       (k && gn_gossip_written(p, k->name) && values[k - q->parameters] == preset->is);
 }
 
 /* Apply the protocol's presets to the settings that the topology does not specify. */
@@ -207,7 +206,7 @@ static void apply_presets(struct gn_planning *p, const struct gn_protocol *q, in
 		const struct gn_preset *preset = &q->presets[i];
 		const struct gn_parameter *k = gn_parameter_find(q, preset->key);
 
-		if (find_written(p, preset->key) || !applies(p, q, preset, values))
+		if (gn_gossip_written(p, preset->key) || !applies(p, q, preset, values))
 			continue;
 		if (k)
 			values[k - q->parameters] = preset->value;
@@ -224,7 +223,7 @@ static void plan_membership(struct gn_planning *p, const struct gn_raw_gossip *g
 	const struct gn_key *join = g->join.at ? find_key(q, "join") : NULL;
 
 	for (uint32_t i = 0; !keeps && i < q->n_parameters; i++) {
-		const struct gn_yaml *y = find_written(p, q->parameters[i].name);
+		const struct gn_yaml *y = gn_gossip_written(p, q->parameters[i].name);
 
 		if (y && gn_is_membership_param(q, i) && i != q->membership_parameter)
 			gn_key_error(p, y, "the protocol parameter \"%s\" requires \"%s: true\"", y->key,
@@ -449,7 +448,7 @@ int gn_planning_gossip(struct gn_planning *p)
 	p->t.gossip.period = g->period.number;
 	p->t.gossip.clock = (enum gn_clock)g->clock.number;
 	p->t.gossip.avoid_last = g->memory.number;
-	if (programs) { /* members.c has already rejected the keys that do not apply */
+	if (programs) { /* keys.c has already rejected the keys that do not apply */
 		p->t.gossip.port = (uint16_t)g->port.number;
 		p->t.gossip.spare_events = spare_events(p, q, &g->spare_events);
 		return 0;
@@ -465,89 +464,5 @@ int gn_planning_gossip(struct gn_planning *p)
 		(enum gn_congestion_control)number_of(p, q, "congestion_control", &g->congestion_control);
 	p->t.gossip.spare_events = spare_events(p, q, &g->spare_events);
 	plan_parameters(p, q);
-	return 0;
-}
-
-/* ---- the effective settings, with defaults, as in a topology file ---- */
-
-static void add(struct gn_planning *p, const char *key, const char *value)
-{
-	struct gn_gossip *g = &p->t.gossip;
-	struct gn_gossip_setting *c = &p->configured[g->n_configured++];
-
-	*c = (struct gn_gossip_setting){ .key = key,
-					 .value = gn_arena_copy(&p->arena, value, strlen(value)),
-					 .written = find_written(p, key) != NULL };
-}
-
-static const char *forget_text(const struct gn_gossip *g, char buf[GN_PARAMETER_TEXT])
-{
-	char text[GN_UNIT_TEXT];
-
-	if (g->forget_after)
-		snprintf(buf, GN_PARAMETER_TEXT, "after %u rounds", g->forget_after);
-	else if (g->lost_interest_ppm)
-		snprintf(buf, GN_PARAMETER_TEXT, "lost interest with probability %s",
-			 gn_unit_format(GN_QUANTITY_DECIMAL, g->lost_interest_ppm, text));
-	else
-		return "never";
-	return buf;
-}
-
-/* Return the value of a key as text. Return NULL if the protocol or overlay does not use the key, or if
- * the key does not affect how members gossip. */
-static const char *value_of(const struct gn_planning *p, const struct gn_key *k, char buf[GN_PARAMETER_TEXT])
-{
-	const struct gn_gossip *g = &p->t.gossip;
-	const struct gn_field *f = gn_field_of(p->raw->gossip.items, k);
-
-	if (k->type == GN_TYPE_REFERENCES || !strcmp(k->name, "port") || !strcmp(k->name, "spare_events") ||
-	    (k->overlays && !(k->overlays >> g->overlay & 1)) ||
-	    (!strcmp(k->name, "fanout") && !g->protocol->fans_out))
-		return NULL;
-	if (!strcmp(k->name, "congestion_control"))
-		return gn_cluster_of(&p->t).streams && !gn_parameter_find(g->protocol, k->name)
-			       ? k->choices[g->congestion_control]
-			       : NULL;
-	if (k->type == GN_TYPE_FORGET)
-		return g->protocol->forgets ? forget_text(g, buf) : NULL;
-	if (k->type == GN_TYPE_PROTOCOL || k->type == GN_TYPE_STRING)
-		return k->type == GN_TYPE_PROTOCOL ? g->protocol->name : f->text;
-	if (!strcmp(k->name, "period"))
-		return gn_key_text(k, g->period, buf);
-	const uint64_t value = f->at || k->value ? f->number : gn_overlay_default(p, k->name);
-
-	return value || f->at || k->value ? gn_key_text(k, value, buf) : NULL;
-}
-
-/* Return whether to list a parameter. Membership parameters are listed only if membership is enabled or
- * the file sets them. */
-static bool is_relevant(const struct gn_planning *p, uint32_t parameter)
-{
-	const struct gn_protocol *q = p->t.gossip.protocol;
-	const struct gn_cluster cluster = gn_cluster_of(&p->t);
-
-	return !gn_is_membership_param(q, parameter) || gn_tracks_membership(q, &cluster) ||
-	       find_written(p, q->parameters[parameter].name);
-}
-
-int gn_planning_configured(struct gn_planning *p)
-{
-	const struct gn_schema *keys = &gn_gossip_schema;
-	const struct gn_protocol *q = p->t.gossip.protocol;
-	char buf[GN_PARAMETER_TEXT];
-
-	p->t.gossip.configured = p->configured =
-		gn_planning_array(p, keys->n + q->n_parameters, sizeof(*p->configured));
-	for (size_t i = 0; q != &gn_programs_protocol && i < keys->n; i++) {
-		const char *value = value_of(p, &keys->keys[i], buf);
-
-		if (value)
-			add(p, keys->keys[i].name, value);
-	}
-	for (uint32_t i = 0; i < q->n_parameters; i++)
-		if (is_relevant(p, i))
-			add(p, q->parameters[i].name,
-			    gn_parameter_text(&q->parameters[i], p->t.gossip.parameters[i], buf));
 	return 0;
 }

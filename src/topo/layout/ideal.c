@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Plans ideal networks (topologies without links) and their matrix, and validates `clock: rounds`.
- *
- * The hosts are divided into classes, and the matrix has the shaping of the path from each class to each
- * class.
- */
+/* Plans ideal networks (topologies without links). The hosts are divided into classes, and a matrix has
+ * the shaping of the path from each class to each class. */
 #include <string.h>
 
 #include "config/selector_keys.h"
@@ -338,50 +334,6 @@ static int plan_ideal(struct gn_planning *p, const struct gn_raw_network *n)
 	return plan_matrix(p, &n->matrix);
 }
 
-static bool paths_add_delay(const struct gn_topology *t)
-{
-	for (uint32_t i = 0; t->matrix && i < gn_pair_count(t); i++)
-		if (t->matrix->pairs[i].delay)
-			return true;
-	return gn_shape_adds_delay(&t->network);
-}
-
-/* Reject shaping that takes time. Report one error per entry of `links:` or `generate:`, not one per link. */
-static void check_rounds(struct gn_planning *p)
-{
-	const struct gn_field *network = &p->raw->network;
-	struct gn_location last = { 0 };
-
-	if (paths_add_delay(&p->t))
-		gn_key_error(p, network->at,
-			     "with \"clock: rounds\", messages arrive instantly; remove "
-			     "\"delay\" and \"jitter\" from the \"network\" section");
-	for (uint32_t l = 0; l < p->t.n_links; l++) {
-		struct gn_location at = p->link_places[l];
-
-		if (!gn_shape_adds_delay(&p->links[l].shape[0]) &&
-		    !gn_shape_adds_delay(&p->links[l].shape[1]))
-			continue;
-		if (at.line == last.line && at.col == last.col && at.source == last.source)
-			continue;
-		gn_diag_error(p->diag, at,
-			      "with \"clock: rounds\", messages arrive instantly; "
-			      "remove the link's delay, jitter, rate, trace and slot");
-		last = at;
-	}
-}
-
-/* gossipnet/protocol.h stores the round number in 32 bits. */
-static void check_number_of_rounds(struct gn_planning *p, const struct gn_raw_gossip *g)
-{
-	const struct gn_field *duration = &p->raw->duration;
-
-	if (!g->period.bad && !duration->bad && duration->number / g->period.number >= UINT32_MAX)
-		gn_diag_error(p->diag, gn_location_of(duration, &p->raw->raw),
-			      "\"clock: rounds\" supports at most 4294967294 rounds; "
-			      "shorten \"duration\" or lengthen \"gossip.period\"");
-}
-
 int gn_planning_network(struct gn_planning *p)
 {
 	const struct gn_raw_gossip *g = p->raw->gossip.items;
@@ -403,9 +355,7 @@ int gn_planning_network(struct gn_planning *p)
 		gn_key_error(p, network->at,
 			     "the key \"network\" applies only to a topology "
 			     "without links; set delay and loss on the links");
-	if (g->clock.number == GN_CLOCK_ROUNDS) {
-		check_rounds(p);
-		check_number_of_rounds(p, g);
-	}
+	if (g->clock.number == GN_CLOCK_ROUNDS)
+		gn_planning_check_rounds(p);
 	return r;
 }

@@ -54,6 +54,16 @@ void gn_planning_classes(struct gn_planning *p, const struct gn_raw_node *n, uin
 /* Apply the classes' shaping keys, once all links exist. */
 int gn_planning_class_links(struct gn_planning *p);
 
+/* Report the settings that conflict with `clock: rounds`. */
+void gn_planning_check_rounds(struct gn_planning *p);
+
+/* Replace the @n positive weights in @shares with their parts of @members, as for `spread:`. */
+void gn_planning_apportion(uint64_t *shares, size_t n, uint32_t members);
+
+/* Return a copy of a link's two shapes that lives as long as the topology.
+ * Identical pairs share one copy, which saves memory in large meshes. */
+struct gn_shape *gn_planning_intern_shapes(struct gn_planning *p, const struct gn_shape shape[2]);
+
 /* ---- `regions:` ---- */
 
 /*
@@ -68,10 +78,14 @@ int gn_planning_class_links(struct gn_planning *p);
 void gn_planning_region_routers(struct gn_planning *p);
 int gn_planning_regions(struct gn_planning *p);
 int gn_planning_region_links(struct gn_planning *p);
+void gn_planning_place_nodes(struct gn_planning *p); /* part of gn_planning_regions() */
 
 /* If the entry @l of `links:` is between two regions, return true and store the shaping of their link in
  * @ret: that of the mesh, changed by the entry. The caller must add that link next. */
 bool gn_planning_adjust_mesh(struct gn_planning *p, const struct gn_raw_link *l, struct gn_shape ret[2]);
+
+/* Return the index of the region called @name, or GN_NONE after reporting an error at @at. */
+uint32_t gn_planning_find_region(struct gn_planning *p, const char *name, struct gn_location at);
 
 /* ---- `networks:` and the names of nodes ---- */
 
