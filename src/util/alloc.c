@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Heap allocation of objects, strings and growing arrays. All but gn_grow() exit if memory runs out. */
 #include "util/alloc.h"
 
 #include <stdarg.h>
@@ -123,6 +124,22 @@ char *gn_write_to_string(void (*write)(const void *context, FILE *f), const void
 
 	write(context, gn_string_begin(&s));
 	return gn_string_finish(&s);
+}
+
+int gn_grow(void *array, size_t n, size_t *cap, size_t size)
+{
+	void **pp = array;
+
+	if (n < *cap)
+		return 0;
+	size_t more = *cap ? *cap * 2 : 16;
+	void *p = reallocarray(*pp, more, size);
+
+	if (!p)
+		return -ENOMEM;
+	*pp = p;
+	*cap = more;
+	return 0;
 }
 
 void gn_append_room(void *array, size_t n, size_t *cap, size_t size)

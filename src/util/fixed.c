@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Logarithms and powers of two in fixed point, declared in gossipnet/protocol.h. Floating point is avoided
- * so that random decisions are identical with every compiler and math library. */
+/* Logarithms, powers of two and exponential variates in fixed point (see gossipnet/protocol.h). Floating
+ * point is avoided so that random decisions are identical with every compiler and math library. */
 #include "gossipnet/protocol.h"
 
 #define LN2_Q64 UINT64_C(0xb17217f7d1cf79ac)

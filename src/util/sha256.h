@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* SHA-256 helpers. */
+/* Computes the SHA-256 of bytes in memory or in a file. */
 #pragma once
 
 #include "util/util.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Measures the offset of the real-time clock from the monotonic clock. */
 #include "util/time.h"
 
 enum { READINGS = 20 };

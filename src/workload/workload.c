@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of the built-in workloads, and the parser of their command lines. */
+/* Runs the built-in workload that a command line of `gossipnet app` describes. */
 #include "workload/workload.h"
 
 #include <signal.h>

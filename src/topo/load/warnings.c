@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Words the warnings about valid links and events that may not behave as their author expects. */
 #include "topo/load/warnings.h"
 
 #include "config/units.h"

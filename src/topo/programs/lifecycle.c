@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the keys `depends_on`, `healthcheck` and `max_restarts`. */
+/* Plans the supervision of programs: what each waits for (`depends_on`), when it counts as healthy
+ * (`healthcheck`), and how often it starts again (`max_restarts`). */
 #include <string.h>
 
 #include "topo/programs/programs.h"

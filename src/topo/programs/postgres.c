@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the key `postgres` of a client, and turns the variables of SQL statements into parameters. */
+/* Plans a client's exchange with PostgreSQL: the connection, and the statement with its parameters. */
 #include <ctype.h>
 #include <string.h>
 

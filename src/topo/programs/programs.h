@@ -101,3 +101,7 @@ const struct gn_program *gn_planning_upgrade(struct gn_planning *p, const struct
 /* Plan the key `environment` of the entry @n for the commands and drivers in its nodes. Return NULL without
  * that key. */
 const struct gn_program *gn_planning_node_variables(struct gn_planning *p, const struct gn_raw_node *n);
+
+/* Warn of the variables that are not replaced in the files, values and commands of the entry @n. */
+void gn_planning_warn_of_literals(struct gn_planning *p, const struct gn_raw_node *n,
+				  const struct gn_program *program);

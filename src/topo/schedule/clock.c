@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the faults of a program's clock: the verb `clock`, and the node key `monotonic_offset`. */
+/* Plans the faults of a program's clock: the verb `clock`, the node key `monotonic_offset`, and the preloaded
+ * library that these faults need under a debugger. */
 #include <string.h>
 
 #include "topo/clock.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides for which faults a program is started, from the node key `faults` and from the schedule entries
- * that need such a preparation. */
+/* Plans what the clock, disk and power faults have in common: a program must be started for them. The node
+ * key `faults` or a schedule entry requests that preparation. */
 #include <string.h>
 
 #include "topo/container.h"

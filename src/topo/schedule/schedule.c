@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Builds a topology's sorted list of timed actions. Each schedule entry is checked, timed and passed to the
+ * planner of its verb; delayed starts and resource limits become actions too. */
 #include "topo/schedule/schedule.h"
 
 #include <inttypes.h>
@@ -347,7 +349,7 @@ static uint32_t last_follower(const struct gn_raw_action *raw, uint32_t n, uint3
 	return i + 1;
 }
 
-static void plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw, uint32_t n,
+void gn_schedule_entries(struct gn_schedule *s, const struct gn_raw_action *raw, uint32_t n,
 			 uint64_t first_index)
 {
 	for (int churn = 0; churn < 2; churn++) {
@@ -367,7 +369,7 @@ static void plan_entries(struct gn_schedule *s, const struct gn_raw_action *raw,
 	gn_schedule_sort(s);
 }
 
-static struct gn_action *actions_of(const struct gn_schedule *s)
+struct gn_action *gn_schedule_actions(const struct gn_schedule *s)
 {
 	struct gn_action *actions = gn_alloc(s->n, sizeof(*actions));
 
@@ -456,7 +458,7 @@ int gn_planning_schedule(struct gn_planning *p)
 	if (!p->nodes_missing && !p->members_invalid)
 		plan_limits(&s);
 	gn_schedule_begin_commands(&s);
-	plan_entries(&s, p->raw->schedule.items, n, 0);
+	gn_schedule_entries(&s, p->raw->schedule.items, n, 0);
 	if (gn_diag_count(p->diag) == before)
 		gn_schedule_check_values(&s);
 	if (!gn_diag_count(p->diag))
@@ -464,111 +466,10 @@ int gn_planning_schedule(struct gn_planning *p)
 	if (!gn_diag_count(p->diag))
 		gn_warn_replaced_partitions(&s);
 	gn_schedule_settle_end(&s);
-	p->t.actions = p->actions = actions_of(&s);
+	p->t.actions = p->actions = gn_schedule_actions(&s);
 	p->t.n_actions = (uint32_t)s.n;
 	if (!gn_diag_count(p->diag))
 		gn_schedule_isolate_commands(p);
 	free(s.drafts);
 	return s.is_full ? -E2BIG : 0;
-}
-
-/* ---- manual fault injection ---- */
-
-struct manual_entry {
-	const char *text;
-	gn_time now;
-};
-
-static void plan_manual(struct gn_schedule *s, const void *context)
-{
-	const struct manual_entry *m = context;
-	struct gn_planning *p = s->p;
-	const char *entry = gn_arena_format(&p->arena, "{at: %" PRIu64 "ns, %s}", m->now, m->text);
-	struct gn_raw_action *raw = gn_arena_alloc(&p->arena, sizeof(*raw));
-
-	const struct gn_yaml *y = gn_yaml_parse(p->reader, entry, strlen(entry), 0, true);
-
-	if (!y || y->kind != GN_YAML_MAP)
-		return;
-	gn_schema_walk_as(&gn_action_schema, y, raw, &p->arena, p->diag);
-	plan_entries(s, raw, 1, m->now);
-}
-
-int gn_topology_plan_action(const struct gn_topology *t, const char *text, gn_time now,
-			    struct gn_actions *ret, struct gn_err *err)
-{
-	return gn_schedule_plan_late(t, plan_manual, &(struct manual_entry){ text, now }, ret, err);
-}
-
-bool gn_action_lasts(const struct gn_action *a)
-{
-	const bool is_normal =
-		(a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK) && !a->clock && !a->disk;
-
-	return !a->ends && !a->selection && !is_normal && gn_has_word(gn_verbs[a->what].accepts ?: "", "for");
-}
-
-struct gn_action gn_action_end(const struct gn_action *a, gn_time at)
-{
-	struct gn_action end = *a;
-
-	end.what = gn_verbs[a->what].inverse;
-	end.at = at;
-	end.ends = true;
-	end.wipes = end.expects_crash = false;
-	end.loses = 0;
-	end.values = NULL;
-	end.value = a->what == GN_ACTION_DOWN ? a->value : 0;
-	end.detail = "clear";
-	return end;
-}
-
-int gn_schedule_plan_late(const struct gn_topology *t,
-			  void (*plan)(struct gn_schedule *s, const void *context), const void *context,
-			  struct gn_actions *ret, struct gn_err *err)
-{
-	const struct gn_planning *loaded = (const struct gn_planning *)t;
-	struct gn_diagnostics diag = { .suggestions_left = 100000 };
-	struct gn_planning p = {
-		.t = *t, .names = loaded->names, .diag = &diag, .limits = gn_limits_default()
-	};
-	struct gn_yaml_reader reader = { .arena = &p.arena, .diag = &diag, .limits = p.limits };
-	struct gn_schedule s = { .p = &p };
-
-	p.reader = &reader;
-	gn_diag_add_source(&diag, "action");
-	plan(&s, context);
-	struct gn_actions result = { .actions = actions_of(&s), .n = (uint32_t)s.n, .arena = p.arena };
-	const int r =
-		s.is_full ? gn_fail(err, -E2BIG, "the request expands to too many actions for the schedule")
-			  : gn_diag_first_error(&diag, err);
-
-	free(s.drafts);
-	gn_diag_done(&diag);
-	if (r)
-		gn_actions_done(&result);
-	else
-		*ret = result;
-	return r;
-}
-
-const char *gn_actions_beyond_netem(const struct gn_action *actions, uint32_t n)
-{
-	const char *key = NULL;
-
-	for (const struct gn_action *a = actions; !key && n--; a++) {
-		if (a->rule)
-			return a->rule->port ? "faults on one port"
-					     : "\"set\" between hosts that have no link";
-		for (uint32_t i = 0; !key && a->what == GN_ACTION_SET && i < a->n_targets; i++)
-			key = gn_shape_beyond_netem(&a->values[i]);
-	}
-	return key;
-}
-
-void gn_actions_done(struct gn_actions *a)
-{
-	free(a->actions);
-	gn_arena_done(&a->arena);
-	*a = (struct gn_actions){ .n = 0 };
 }

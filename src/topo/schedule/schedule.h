@@ -174,6 +174,12 @@ void gn_schedule_check_overlaps(struct gn_schedule *s);
 /* Plan the entry @s->raw, which has no selectors, once. */
 void gn_schedule_verb(struct gn_schedule *s);
 
+/* Plan the @n entries @raw, and sort the actions. @first_index is gn_schedule.index for the first entry. */
+void gn_schedule_entries(struct gn_schedule *s, const struct gn_raw_action *raw, uint32_t n,
+			 uint64_t first_index);
+/* Return a copy of the @s->n actions, which the caller frees. */
+struct gn_action *gn_schedule_actions(const struct gn_schedule *s);
+
 /* Call @plan with an empty schedule for the loaded topology @t, and return the actions that it adds.
  * Otherwise like gn_topology_plan_action(). */
 int gn_schedule_plan_late(const struct gn_topology *t,

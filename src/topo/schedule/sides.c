@@ -341,23 +341,3 @@ void gn_schedule_sides(struct gn_schedule *s)
 	if (read_sides(&d) == 0 && make_sides(&d, &a.sides) == 0 && check_effect(&d, &a))
 		add_actions(s, a);
 }
-
-void gn_schedule_check_overlaps(struct gn_schedule *s)
-{
-	struct gn_active_faults *f = gn_active_faults_new(&s->p->t);
-	char at[GN_UNIT_TEXT];
-	int r = 0;
-
-	for (size_t i = 0; !r && i < s->n; i++) {
-		const struct gn_action *a = &s->drafts[i].action;
-		const enum gn_fault_kind kind = gn_fault_kind_of(a);
-		const char *note = "";
-
-		if (kind == GN_FAULT_PARTITION || kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
-			r = gn_active_faults_apply(f, a, &note);
-		if (r == -E2BIG)
-			gn_diag_error(s->p->diag, s->drafts[i].place, "at %s, %s",
-				      gn_unit_format(GN_QUANTITY_DURATION, a->at, at), note);
-	}
-	gn_active_faults_free(f);
-}
