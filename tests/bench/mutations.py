@@ -25,6 +25,7 @@ AREAS = {
                [f"{OUTAGES} tests/cli/checks.py tests/cli/elections.py tests/cli/agreement.py",
                 "tests/cli/eventually.py tests/net/eventually.sh tests/net/service.sh"]),
     "faults": ("live/faults/actions live/faults/faults live/faults/network live/faults/nodes"
+               " live/faults/manual live/faults/signals"
                " live/faults/programs live/faults/end store/no_effect store/fault_log",
                ["tests/cli/no-effect.sh tests/net/restarts.sh tests/net/fault-table.sh tests/cli/faults.py",
                 "tests/net/schedule.sh tests/net/cuts.sh tests/net/power-loss.sh tests/net/crashes.sh",

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The queue of scheduled and manual actions, which decides what is executed and when. */
 #include <math.h>
-#include <string.h>
 
-#include "live/control/entry.h"
 #include "live/faults/clock.h"
 #include "live/faults/disk.h"
 #include "live/faults/files.h"
 #include "live/faults/orders.h"
-#include "live/faults/publish.h"
 #include "live/node/triggers.h"
 
 /* Processes for scheduled restarts are forked up to PREPARE_AHEAD in advance, in batches of PREPARE_BATCH,
@@ -246,13 +243,8 @@ void gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed)
 	*GN_APPEND(c->manual_actions, c->n_manual, c->cap_manual) = *parsed;
 }
 
-/*
- * Execute the actions that were planned for the time @planned and queue the others (for churn, all of them).
- * @when has the plan, and the time that corresponds to @planned. -EINVAL means that nothing was done. If an
- * action was executed, the action that undoes it is queued even after an error.
- */
-static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn_time planned,
-		   const struct queued *when, int64_t *ret_t, struct gn_err *err)
+int gn_faults_act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn_time planned,
+		      const struct queued *when, int64_t *ret_t, struct gn_err *err)
 {
 	const char *key = gn_actions_beyond_netem(parsed->actions, parsed->n);
 
@@ -289,10 +281,8 @@ static int act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn
 
 /* ---- selectors ---- */
 
-/* Choose the nodes for the stand-in @q and execute its entry. @reply is NULL unless a user waits for it.
- * -ENOENT and -EINVAL mean that nothing was done. */
-static int act_on_chosen(struct gn_live_faults *c, struct queued *q, struct gn_acted *reply,
-			 struct gn_err *err)
+int gn_faults_act_on_chosen(struct gn_live_faults *c, struct queued *q, struct gn_acted *reply,
+			    struct gn_err *err)
 {
 	const struct gn_action *stand_in = q->action;
 	const struct gn_choice *choice;
@@ -311,8 +301,9 @@ static int act_on_chosen(struct gn_live_faults *c, struct queued *q, struct gn_a
 		parsed.actions[i].after = stand_in->after;
 	const struct queued when = { .at = q->at, .plan = (uint32_t)c->n_manual, .manual = q->manual };
 
-	r = stand_in->upgrade ? gn_rolls_begin(c, q, err)
-			      : act_now(c, &parsed, stand_in->at, &when, reply ? &reply->t : NULL, err);
+	r = stand_in->upgrade
+		    ? gn_rolls_begin(c, q, err)
+		    : gn_faults_act_now(c, &parsed, stand_in->at, &when, reply ? &reply->t : NULL, err);
 	if (r < 0)
 		return r == -ENOENT ? -EIO : r;
 	if (reply && choice->n)
@@ -370,7 +361,7 @@ static int choose_or_wait(struct gn_live_faults *c, struct queued *q, struct gn_
 
 	if (s->trigger && !q->has_fired && !gn_faults_await_trigger(c, q))
 		return 0;
-	const int r = q->roll ? 0 : act_on_chosen(c, q, NULL, &why);
+	const int r = q->roll ? 0 : gn_faults_act_on_chosen(c, q, NULL, &why);
 
 	if (q->roll)
 		return continue_roll(c, q, err);
@@ -391,85 +382,6 @@ static int choose_or_wait(struct gn_live_faults *c, struct queued *q, struct gn_
 gn_dur gn_live_faults_delay(const struct gn_live_faults *c, uint32_t command)
 {
 	return command == GN_NONE ? c->delay + c->longest_wait : c->command_delays[command];
-}
-
-/* ---- manual actions ---- */
-
-/* Execute the first repetition of a manual entry with selectors, and queue the others. */
-static int choose_now(struct gn_live_faults *c, const struct gn_actions *stand_ins, gn_time planned,
-		      struct queued q, struct gn_acted *ret, struct gn_err *err)
-{
-	const gn_time now = q.at;
-	int r = 0;
-
-	for (uint32_t i = 0; r == 0 && i < stand_ins->n; i++) {
-		q.action = &stand_ins->actions[i];
-		q.at = q.action->at - planned + now;
-		if (q.action->chooses && q.at == now)
-			r = act_on_chosen(c, &q, ret, err);
-		if (q.action->chooses && (q.at != now || q.roll))
-			gn_faults_enqueue(c, q);
-	}
-	return r;
-}
-
-/* In a distributed run, the entry begins when all agents have checked it and can have its first order. */
-static int act_on_manual(struct gn_live_faults *c, const char *text, gn_time now, struct gn_acted *ret,
-			 struct gn_err *err)
-{
-	struct queued when = { .at = now, .manual = gn_arena_format(&c->choices, "%s", text) };
-	GN_CLEANUP(gn_free_p) char *ends = strcmp(text, GN_CLEAR_ENTRY) ? NULL : gn_faults_prepare_clear(c);
-	struct gn_actions parsed;
-	int r = ends ? gn_faults_plan_entry(c, ends, now, &parsed, err)
-		     : gn_topology_plan_action(c->o.topology, text, now, &parsed, err);
-
-	if (r == 0)
-		gn_faults_adopt(c, &parsed);
-	when.plan = (uint32_t)c->n_manual;
-	if (r == 0 && c->issuer) {
-		r = gn_issuer_share_manual(c, ends ?: text, now, parsed.n, err);
-		when.at = gn_issuer_soonest(c);
-	}
-	if (r < 0)
-		return r;
-	r = parsed.n && parsed.actions->selection ? choose_now(c, &parsed, now, when, ret, err)
-						  : act_now(c, &parsed, now, &when, &ret->t, err);
-	const int reported = c->issuer ? gn_issuer_await_manual(c, r < 0 ? NULL : err) : 0;
-
-	if (r < 0 || reported < 0 || (parsed.n && parsed.actions->selection))
-		return r < 0 ? r : reported;
-	gn_store_row(c->o.store, GN_TABLE_MANUAL_ENTRY,
-		     GN_ROW(gn_integer(ret->t), gn_integer((int64_t)now), gn_text(text)));
-	return 0;
-}
-
-int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
-			  struct gn_err *err)
-{
-	const int64_t now = elapsed(c);
-	const size_t verb = strlen(GN_PUBLISH_VERB);
-
-	*ret = (struct gn_acted){ .t = now };
-	if (now < 0)
-		return gn_fail(err, -EINPROGRESS, "the run has not started yet");
-	if (!strncmp(text, GN_PUBLISH_VERB, verb))
-		return gn_publish_manual(c->o.nodes, c->o.network, c->o.events, text + verb, err);
-	if (!strncmp(text, GN_AWAIT_ROLL_VERB, strlen(GN_AWAIT_ROLL_VERB)))
-		return gn_rolls_result(c, strtoull(text + strlen(GN_AWAIT_ROLL_VERB), NULL, 10), ret, err);
-	int r = gn_faults_answer(c, text, ret, err);
-
-	if (r <= 0)
-		return r;
-	const struct gn_roll *last_roll = c->rolls; /* a new one is awaited by a request of its own */
-
-	c->reply = ret;
-	c->reply_has_effect = false;
-	r = act_on_manual(c, text, (gn_time)now, ret, err);
-	if (r == 0 && c->rolls == last_roll && gn_faults_is_pending(c, (uint32_t)c->n_manual))
-		ret->pending = (uint32_t)c->n_manual;
-	ret->is_futile = *ret->no_effect && !c->reply_has_effect;
-	c->reply = NULL;
-	return r ? r : gn_faults_count_packets(c, err);
 }
 
 /* ---- creation and destruction ---- */

@@ -133,11 +133,24 @@ struct gn_actions gn_faults_plan(const struct gn_live_faults *c, uint32_t plan);
 /* Take over @parsed as the plan c->n_manual, and give its faults numbers of their own. */
 void gn_faults_adopt(struct gn_live_faults *c, struct gn_actions *parsed);
 
-/* Answer @text if it is a request of a test suite; see live/control/entry.h. Return: 1 if it is none. */
+/* Answer @text if it asks for the status of nodes; see live/control/entry.h. Return: 1 if not. */
 int gn_faults_answer(struct gn_live_faults *c, const char *text, struct gn_acted *ret, struct gn_err *err);
 
 /* Return whether a process has yet to exit, pause or start because of the manual entry @plan. */
 bool gn_faults_is_pending(const struct gn_live_faults *c, uint32_t plan);
+
+/*
+ * Execute the actions that were planned for the time @planned and queue the others (for churn, all of them).
+ * @when has the plan, and the time that corresponds to @planned. -EINVAL means that nothing was done. If an
+ * action was executed, the action that undoes it is queued even after an error.
+ */
+int gn_faults_act_now(struct gn_live_faults *c, const struct gn_actions *parsed, gn_time planned,
+		      const struct queued *when, int64_t *ret_t, struct gn_err *err);
+
+/* Choose the nodes for the stand-in @q and execute its entry. @reply is NULL unless a user waits for it.
+ * -ENOENT and -EINVAL mean that nothing was done. */
+int gn_faults_act_on_chosen(struct gn_live_faults *c, struct queued *q, struct gn_acted *reply,
+			    struct gn_err *err);
 
 /* Insert an action into the queue. */
 void gn_faults_enqueue(struct gn_live_faults *c, struct queued q);

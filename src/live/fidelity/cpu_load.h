@@ -3,7 +3,7 @@
  * Measures the CPU load during a live run: the idle time of the CPUs that the run may use, and how long the
  * run's processes waited for one. For a run in the guest kernel it is measured twice: on the host, which sees
  * the competing processes, and in the guest, which has a single CPU however many the host has. An overload
- * also shows in the kernel's drop counters, which are read here too.
+ * also shows in the kernel's drop counters, which kernel_drops.c reads.
  */
 #pragma once
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Gathers the measures of overload on which a run's fidelity verdict rests, and stores them with the
+ * verdict. */
 #include "live/fidelity/monitor.h"
 
 #include <inttypes.h>

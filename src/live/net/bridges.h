@@ -26,7 +26,7 @@
 /*
  * A switch with more ports than this is split into several Linux bridges. Small bridges are faster to set
  * up, because every change to a port makes the kernel scan all ports of the bridge. Small switches stay
- * whole, because splitting lengthens the path of frames that cannot use the eBPF fast path (build_filters.c).
+ * whole, because splitting lengthens the path of frames that cannot use the eBPF fast path (shortcut.c).
  */
 #define GN_UNSPLIT_PORTS 320
 

@@ -58,6 +58,11 @@ int gn_build_entries(struct builder *b, struct gn_err *err);
  * userspace shaper, attach its bypasses instead. */
 int gn_build_filters(struct builder *b, struct gn_err *err);
 
+/* Load the eBPF program that forwards frames directly between the ports of the switch @node, bypassing its
+ * bridges. @ret receives the program's file descriptor, which the caller owns. */
+int gn_shortcut_load(const struct gn_topology *t, const struct gn_bridge_plan *plan, uint32_t node, int *ret,
+		     struct gn_err *err);
+
 /* Start Open vSwitch if any switch needs it to run RSTP. */
 int gn_build_rstp(struct builder *b, struct gn_err *err);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Detect kernel features by trying each one in a child process with its own network namespace. */
+/* Checks that the kernel has the features that a topology needs, by trying each one in a child process with
+ * its own network namespace. */
 #include "live/net/kernel_features.h"
 
 #include <fcntl.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* Decides which switches with `stp: rstp` run in Open vSwitch; see rstp.h. */
 #include "live/net/rstp.h"
 
 #include "live/net/daemons/daemon.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The sysctls of individual nodes. The defaults of all nodes are in live/netlink/namespace.c. */
+/* Applies the sysctls of individual nodes, and reports where the kernel denies a node its settings. The
+ * defaults of all nodes are in live/netlink/namespace.c. */
 #pragma once
 
 #include "live/net/network.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Anonymous network namespaces, held by file descriptor: creating and entering them, and opening sockets. */
+/* Anonymous network namespaces, which are held and entered by file descriptor. A new one gets fixed sysctls,
+ * so that it does not depend on the machine's settings. */
 #pragma once
 
 #include "util/err.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds a node by its name, moves a process into its namespaces, and executes a command there. */
+/* The steps by which a process enters a named node in order to execute a command there. */
 #pragma once
 
 #include "live/node/name_files.h"

@@ -13,9 +13,11 @@
 /* The command layer is not linked, because it contains main(). */
 #include "live/faults/choices.c"
 #include "live/faults/faults.c"
+#include "live/faults/manual.c"
 #include "live/faults/network.c"
 #include "live/faults/nodes.c"
 #include "live/faults/programs.c"
+#include "live/faults/signals.c"
 #include "live/fidelity/delays.c"
 #include "live/fidelity/verdict.c"
 #include "plugin/plugin.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the user and group IDs that a container will use. A user namespace cannot get further IDs later. */
+/* Chooses the mapping of user and group IDs with which images are unpacked and containers run. It must cover
+ * every ID that a container will use, because a user namespace cannot get further IDs later. */
 #include <grp.h>
 #include <linux/magic.h>
 #include <pwd.h>
@@ -7,6 +8,7 @@
 #include <sys/vfs.h>
 
 #include "live/node/container/stage.h"
+#include "util/log.h"
 
 enum { ACCOUNTS_MAX = 16 << 20 }; /* bytes */
 
@@ -69,7 +71,8 @@ static void add(struct gn_container_ids *ids, uint32_t uid, uint32_t gid)
 	gn_id_add(&ids->groups, gid);
 }
 
-void gn_ids_add_used(const struct gn_program *p, struct gn_container_ids *ids)
+/* Add the IDs that the container @p is known to use to @ids, as far as there is room. */
+static void add_used(const struct gn_program *p, struct gn_container_ids *ids)
 {
 	const struct gn_container *c = p->container;
 	const char *colon = strchr(user_of(p), ':');
@@ -128,7 +131,8 @@ static bool root_must_be_owner(const char *path)
 	       (stat(path, &st) == 0 && st.st_uid == geteuid() && st.st_gid != getegid());
 }
 
-bool gn_ids_needs_own(const struct gn_program *p)
+/* Return whether the container @p may use a bind mount under the number of the caller's user ID. */
+static bool needs_own(const struct gn_program *p)
 {
 	bool needs_owner = false, excludes_root = false;
 	struct stat st;
@@ -142,4 +146,88 @@ bool gn_ids_needs_own(const struct gn_program *p)
 		excludes_root |= root_must_be_owner(v->source);
 	}
 	return needs_owner && use_of(p, geteuid()) >= (excludes_root ? REQUESTED : HAS_ACCOUNT);
+}
+
+/* ---- the mapping of the run ---- */
+
+static struct {
+	struct gn_container_ids ids, of_run; /* only the latter has the large IDs of the current run */
+	bool has_ids, has_warned;
+} mapping;
+
+const struct gn_container_ids *gn_ids_of_layers(void)
+{
+	return &mapping.ids;
+}
+
+const struct gn_container_ids *gn_containers_ids(void)
+{
+	return mapping.has_ids ? &mapping.of_run : NULL;
+}
+
+const struct gn_container_ids *gn_containers_complete_ids(const struct gn_topology *t)
+{
+	mapping.of_run = mapping.ids;
+	for (uint32_t v = 0; v < gn_program_slots(t); v++)
+		if (gn_container_image(gn_program_in_slot(t, v)))
+			add_used(gn_program_in_slot(t, v), &mapping.of_run);
+	return &mapping.of_run;
+}
+
+void gn_ids_find(void)
+{
+	struct gn_err why;
+
+	if (mapping.has_ids)
+		return;
+	if (gn_container_ids_find(&mapping.ids, &why) < 0)
+		gn_log(GN_LOG_WARNING,
+		       "containers have only one user ID, so changes of users and file owners are only emulated: %s",
+		       why.text);
+	mapping.of_run = mapping.ids;
+	mapping.has_ids = true;
+}
+
+/* An ordinary user cannot create ID-mapped mounts. For the user's files to keep their owner in a bind mount,
+ * the containers need another mapping, and so their own copy of the layers. */
+static int keep_own_id(const struct gn_topology *t, struct gn_err *err)
+{
+	const struct gn_container_ids usual = mapping.ids;
+
+	if (gn_images_are_received())
+		return gn_fail(err, -ENOTSUP, "the image came from another machine");
+	const int r = gn_id_keep_own(&mapping.ids.users) && gn_id_keep_own(&mapping.ids.groups)
+			      ? gn_images_load(t, err)
+			      : gn_fail(err, -ERANGE, "the user has too few subordinate IDs");
+
+	if (r < 0)
+		mapping.ids = usual;
+	return r;
+}
+
+int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
+{
+	mapping.ids.users.n_moved = mapping.ids.groups.n_moved = 0;
+	int r = gn_images_load(t, err);
+	uint32_t v = 0;
+
+	if (r < 0 || !geteuid() || !mapping.ids.users.count)
+		return r;
+	while (v < t->n_nodes && !(gn_container_image(t->nodes[v].program) && needs_own(t->nodes[v].program)))
+		v++;
+	r = v < t->n_nodes ? keep_own_id(t, err) : 0;
+	if (r == 0 && v < t->n_nodes && !mapping.has_warned)
+		gn_log(GN_LOG_INFO,
+		       "node %s uses your user ID, so the files of the containers' root belong to a subordinate ID",
+		       t->nodes[v].name);
+	mapping.has_warned |= r == 0 && v < t->n_nodes;
+	if (r == 0 || r == -EINTR)
+		return r;
+	if (!mapping.has_warned)
+		gn_log(GN_LOG_WARNING,
+		       "node %s: your files in bind mounts belong to root in the container, not to the user %u (%s); "
+		       "grant access with chmod, or use a named volume",
+		       t->nodes[v].name, geteuid(), err->text);
+	mapping.has_warned = true;
+	return 0;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The images that this process has loaded. The processes of a run, and the runs of a study, inherit them. */
 #include "live/node/container/stage.h"
-#include "util/log.h"
 
 static struct {
 	struct loaded {
@@ -9,14 +8,13 @@ static struct {
 		const struct gn_image *image;
 	} * all;
 	size_t n, cap;
-	struct gn_container_ids ids, of_run; /* only the latter has the large IDs of the current run */
-	bool has_ids, has_warned;
 	enum gn_image_use use;
 } images;
 
 static void write_key(const void *source, FILE *f)
 {
-	fprintf(f, "%d %u ", ((const struct gn_image_source *)source)->pull, images.ids.users.n_moved);
+	fprintf(f, "%d %u ", ((const struct gn_image_source *)source)->pull,
+		gn_ids_of_layers()->users.n_moved);
 	gn_image_describe(source, f);
 }
 
@@ -32,40 +30,12 @@ const struct gn_image *gn_container_image(const struct gn_program *program)
 	return NULL;
 }
 
-const struct gn_container_ids *gn_containers_ids(void)
-{
-	return images.has_ids ? &images.of_run : NULL;
-}
-
-const struct gn_container_ids *gn_containers_complete_ids(const struct gn_topology *t)
-{
-	images.of_run = images.ids;
-	for (uint32_t v = 0; v < gn_program_slots(t); v++)
-		if (gn_container_image(gn_program_in_slot(t, v)))
-			gn_ids_add_used(gn_program_in_slot(t, v), &images.of_run);
-	return &images.of_run;
-}
-
 const struct gn_node *gn_first_container(const struct gn_topology *t)
 {
 	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
 		if (gn_container_of(t, v))
 			return &t->nodes[v];
 	return NULL;
-}
-
-static void find_ids(void)
-{
-	struct gn_err why;
-
-	if (images.has_ids)
-		return;
-	if (gn_container_ids_find(&images.ids, &why) < 0)
-		gn_log(GN_LOG_WARNING,
-		       "containers have only one user ID, so changes of users and file owners are only emulated: %s",
-		       why.text);
-	images.of_run = images.ids;
-	images.has_ids = true;
 }
 
 /* Return the loaded image of a build in @t that assigns the name that @s asks for, or NULL. The engine may no
@@ -89,13 +59,13 @@ static int load(const struct gn_image_source *source, const struct gn_image *bui
 {
 	GN_CLEANUP(gn_free_p) char *key = gn_write_to_string(write_key, source);
 	const struct gn_container_ids *ids =
-		images.use == GN_IMAGES_TO_SEND ? &gn_image_as_archives : &images.ids;
+		images.use == GN_IMAGES_TO_SEND ? &gn_image_as_archives : gn_ids_of_layers();
 	struct gn_image *image = NULL;
 
 	if (images.use == GN_IMAGES_RECEIVED && !sender)
 		return gn_fail(err, -EBADMSG, "the job does not bring the image %s", source->text);
 	if (images.use != GN_IMAGES_TO_SEND)
-		find_ids();
+		gn_ids_find();
 	const int r = built    ? 0
 		      : sender ? gn_image_receive(sender, ids, &image, err)
 			       : gn_image_get(source, ids, &image, err);
@@ -131,7 +101,7 @@ static int load_missing(const struct gn_topology *t, bool only_builds, struct gn
 }
 
 /* Builds come first, because other nodes may use the names that the builds assign. */
-static int load_all(const struct gn_topology *t, struct gn_err *err)
+int gn_images_load(const struct gn_topology *t, struct gn_err *err)
 {
 	const int r = load_missing(t, true, err);
 
@@ -146,51 +116,6 @@ static int load_all(const struct gn_topology *t, struct gn_err *err)
 	return load_missing(t, false, err);
 }
 
-/* An ordinary user cannot create ID-mapped mounts. For the user's files to keep their owner in a bind mount,
- * the containers need another mapping, and so their own copy of the layers. */
-static int keep_own_id(const struct gn_topology *t, struct gn_err *err)
-{
-	const struct gn_container_ids usual = images.ids;
-
-	if (images.use == GN_IMAGES_RECEIVED)
-		return gn_fail(err, -ENOTSUP, "the image came from another machine");
-	const int r = gn_id_keep_own(&images.ids.users) && gn_id_keep_own(&images.ids.groups)
-			      ? load_all(t, err)
-			      : gn_fail(err, -ERANGE, "the user has too few subordinate IDs");
-
-	if (r < 0)
-		images.ids = usual;
-	return r;
-}
-
-int gn_containers_load(const struct gn_topology *t, struct gn_err *err)
-{
-	images.ids.users.n_moved = images.ids.groups.n_moved = 0;
-	int r = load_all(t, err);
-	uint32_t v = 0;
-
-	if (r < 0 || !geteuid() || !images.ids.users.count)
-		return r;
-	while (v < t->n_nodes &&
-	       !(gn_container_image(t->nodes[v].program) && gn_ids_needs_own(t->nodes[v].program)))
-		v++;
-	r = v < t->n_nodes ? keep_own_id(t, err) : 0;
-	if (r == 0 && v < t->n_nodes && !images.has_warned)
-		gn_log(GN_LOG_INFO,
-		       "node %s uses your user ID, so the files of the containers' root belong to a subordinate ID",
-		       t->nodes[v].name);
-	images.has_warned |= r == 0 && v < t->n_nodes;
-	if (r == 0 || r == -EINTR)
-		return r;
-	if (!images.has_warned)
-		gn_log(GN_LOG_WARNING,
-		       "node %s: your files in bind mounts belong to root in the container, not to the user %u (%s); "
-		       "grant access with chmod, or use a named volume",
-		       t->nodes[v].name, geteuid(), err->text);
-	images.has_warned = true;
-	return 0;
-}
-
 void gn_containers_set_use(enum gn_image_use use)
 {
 	images.use = use;
@@ -200,4 +125,9 @@ int gn_containers_receive(const struct gn_program *program, const struct gn_imag
 			  struct gn_err *err)
 {
 	return gn_container_image(program) ? 0 : load(&program->container->image, NULL, sender, err);
+}
+
+bool gn_images_are_received(void)
+{
+	return images.use == GN_IMAGES_RECEIVED;
 }

@@ -30,7 +30,7 @@ struct gn_launch {
  * terminal, or 0. Return: the PID, or -Exxx. */
 pid_t gn_launch(const struct gn_launch *l, pid_t *ret_relay, struct gn_err *err);
 
-/* ---- confine.c ---- */
+/* ---- confine.c and executable.c ---- */
 
 /* Give the caller the limits, IDs, capabilities and system call filter of @p. Unless @emulator is -1, the
  * caller sends the filter's listener to that socket, for gn_emulator_serve(). */

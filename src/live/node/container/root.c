@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The root file system of a container: the overlay, and the mounts on top of it. Empty volumes are filled
- * with the image's files.
- */
+/* Assembles the root file system of a container: the overlay, and on top of it the volumes, /dev, /sys and
+ * the node's cgroups. Empty volumes are filled with the image's files. */
 #include <inttypes.h>
 #include <linux/magic.h>
 #include <sched.h>

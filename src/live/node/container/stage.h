@@ -75,7 +75,7 @@ struct gn_stage {
 	struct gn_arena arena;
 };
 
-/* ---- stage.c; all functions return 0 or a descriptor, or else -errno ---- */
+/* ---- stage.c, mount_list.c and mount_points.c; all functions return 0, a descriptor or -errno ---- */
 
 int gn_stage_init(struct gn_stage *s, const struct gn_topology *t, uint32_t node, struct gn_err *err);
 
@@ -140,11 +140,13 @@ void gn_root_show_limits(const struct gn_stage *s);
 /* Add the large IDs that the containers of @t need to gn_containers_ids(), and return the latter. */
 const struct gn_container_ids *gn_containers_complete_ids(const struct gn_topology *t);
 
-/* Add the IDs that the container @p is known to use to @ids, as far as there is room. */
-void gn_ids_add_used(const struct gn_program *p, struct gn_container_ids *ids);
+/* Find the IDs that this user can map, once. gn_ids_of_layers() is empty until then. */
+void gn_ids_find(void);
+const struct gn_container_ids *gn_ids_of_layers(void);
 
-/* Return whether the container @p may use a bind mount under the number of the caller's user ID. */
-bool gn_ids_needs_own(const struct gn_program *p);
+/* Load the images of @t that are missing for the present gn_ids_of_layers(). */
+int gn_images_load(const struct gn_topology *t, struct gn_err *err);
+bool gn_images_are_received(void);
 
 /* Open the file @path, such as /etc/passwd, in the untrusted tree @top; or return NULL. */
 FILE *gn_ids_open_accounts(const char *top, const char *path);

@@ -12,7 +12,6 @@
 #include "live/node/container/launch.h"
 #include "live/node/faults/setup.h"
 #include "util/spawn.h"
-#include "util/walk.h"
 
 static struct {
 	int stage, top; /* the mount namespace and its root directory */
@@ -25,62 +24,6 @@ struct place {
 	const struct gn_topology *t;
 	uint32_t node;
 };
-
-/* ---- wiping ---- */
-
-bool gn_volume_is_shared(const struct gn_topology *t, uint32_t node, const struct gn_volume *volume)
-{
-	for (uint32_t v = 0; volume->type == GN_VOLUME_MANAGED && volume->source && v < t->n_nodes; v++) {
-		const struct gn_container *c = v == node ? NULL : gn_container_of(t, v);
-
-		for (uint32_t i = 0; c && i < c->n_volumes; i++)
-			if (c->volumes[i].type == GN_VOLUME_MANAGED && c->volumes[i].source &&
-			    !strcmp(c->volumes[i].source, volume->source))
-				return true;
-	}
-	return false;
-}
-
-static int wipe_stage(struct gn_stage *s, struct gn_err *err)
-{
-	char path[32];
-
-	umount2("/overlay", MNT_DETACH);
-	int r = gn_empty_directory(AT_FDCWD, "/state", NULL, NULL);
-
-	for (uint32_t i = 0; r == 0 && i < s->n_mounts; i++) {
-		snprintf(path, sizeof(path), "/sources/%u", i);
-		if (s->mounts[i].v.type != GN_VOLUME_MANAGED ||
-		    gn_volume_is_shared(s->t, s->node, &s->mounts[i].v))
-			continue;
-		r = gn_empty_directory(AT_FDCWD, path, NULL, NULL);
-		if (r == -EBUSY && !umount2("/root", MNT_DETACH)) /* another mount lies in the volume */
-			r = gn_empty_directory(AT_FDCWD, path, NULL, NULL);
-	}
-	if (r < 0)
-		return gn_fail(err, r, "cannot wipe the container: %s", strerror(-r));
-	r = gn_root_mount_overlay(s, err);
-	if (r == 0)
-		r = gn_root_fill_volumes(s, err);
-	return r < 0 ? r : gn_root_assemble(s, err);
-}
-
-static int wipe_in_child(const void *context, struct gn_err *err)
-{
-	const struct place *at = context;
-	GN_CLEANUP(gn_close_p) int stage = gn_container_open_stage(at->node, err);
-	struct gn_stage s;
-	int r = stage < 0 ? stage : gn_stage_init(&s, at->t, at->node, err);
-
-	if (r == 0)
-		r = gn_stage_reenter(&s, stage, err);
-	return r < 0 ? r : wipe_stage(&s, err);
-}
-
-int gn_container_wipe(const struct gn_topology *t, uint32_t node, struct gn_err *err)
-{
-	return gn_run_in_child(wipe_in_child, &(struct place){ t, node }, err);
-}
 
 /* ---- entering ---- */
 

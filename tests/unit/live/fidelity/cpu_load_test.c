@@ -12,6 +12,7 @@
 
 /* The command layer is not linked, because it contains main(). */
 #include "live/fidelity/cpu_load.c"
+#include "live/fidelity/kernel_drops.c"
 
 #define WORK (100 * GN_MSEC)
 

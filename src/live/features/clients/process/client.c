@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The main loop of a client. */
+/* The main loop of a client process, which sends the requests of its timetable as the main process orders,
+ * and reports their outcomes. */
 #include "live/features/clients/process/client.h"
 
 #include <fcntl.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Answers the requests of test suites, which inject no fault: marks, conditions and the status of nodes. */
+/* Answers questions about the present status of nodes: whether they are ready, meet an awaited condition, or
+ * are still changing after a manual fault. Test suites ask them, and so does the final check of readiness. */
 #include <signal.h>
 #include <string.h>
 
@@ -12,40 +13,6 @@
 #include "topo/states.h"
 
 #define STATE_PREFIX "state:"
-
-/* ---- marks ---- */
-
-struct gn_mark {
-	const char *name; /* NULL once the period has ended */
-	int64_t t;
-};
-
-static void store_mark(struct gn_live_faults *c, size_t i, struct gn_value until)
-{
-	gn_store_row(c->o.store, GN_TABLE_MARK,
-		     GN_ROW(gn_id((uint32_t)i), gn_integer(c->marks[i].t), until, gn_text(c->marks[i].name)));
-}
-
-static int begin_mark(struct gn_live_faults *c, const char *name, struct gn_acted *ret,
-		      struct gn_err *err GN_UNUSED)
-{
-	*GN_APPEND(c->marks, c->n_marks, c->cap_marks) =
-		(struct gn_mark){ gn_arena_format(&c->choices, "%s", name), ret->t };
-	store_mark(c, c->n_marks - 1, GN_NULL);
-	return 0;
-}
-
-static int end_mark(struct gn_live_faults *c, const char *name, struct gn_acted *ret, struct gn_err *err)
-{
-	for (size_t i = c->n_marks; i-- > 0;) {
-		if (!c->marks[i].name || strcmp(c->marks[i].name, name))
-			continue;
-		store_mark(c, i, gn_integer(ret->t));
-		c->marks[i].name = NULL;
-		return 0;
-	}
-	return gn_fail(err, -EINVAL, "mark: no period \"%s\" is open; begin it without --end", name);
-}
 
 /* ---- the status of nodes ---- */
 
@@ -318,9 +285,7 @@ int gn_faults_answer(struct gn_live_faults *c, const char *text, struct gn_acted
 		const char *verb;
 		int (*answer)(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
 			      struct gn_err *err);
-	} requests[] = { { GN_MARK_VERB, begin_mark },
-			 { GN_UNMARK_VERB, end_mark },
-			 { GN_SETTLE_VERB, settle },
+	} requests[] = { { GN_SETTLE_VERB, settle },
 			 { GN_AWAIT_VERB, test_condition },
 			 { GN_INSPECT_VERB, inspect } };
 
