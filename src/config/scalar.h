@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Interprets YAML scalars as booleans and numbers (YAML 1.2, section 10.3.2), or as one line of text. */
+/* Interprets a YAML scalar as a boolean, a number (YAML 1.2, section 10.3.2), a count such as 1k, or one line
+ * of text, and warns of spellings that are easily misread. */
 #pragma once
 
 #include "config/yaml.h"

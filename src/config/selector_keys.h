@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The keys of a selector: a map such as {state: leader} that stands for nodes in a schedule entry. Also
- * those of a trigger, which is the value of an entry's key `when`. */
+/* The schemas of the maps that a schedule entry resolves during the run: a selector such as {state: leader},
+ * which stands for nodes, and the trigger in the key `when`, which stands for a time. */
 #pragma once
 
 #include "config/keys.h"

@@ -72,7 +72,7 @@ static inline bool gn_hunter_has_waited(const struct gn_hunter *h, const struct 
 	return !h->o->subject->properties[property].is_eventual || o->extended == c->extension;
 }
 
-/* ---- search.c ---- */
+/* ---- search.c and coverage.c ---- */
 
 /* Draw the run that the search will count after @ahead others. */
 void gn_hunter_draw_run(struct gn_hunter *h, uint32_t ahead, struct gn_candidate *ret);

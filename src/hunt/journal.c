@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "store/reader.h"
-#include "util/log.h"
 #include "util/version.h"
 
 static const char schema[] =
@@ -52,7 +51,7 @@ static uint64_t get_meta(sqlite3 *db, const char *key, int64_t otherwise)
 	return (uint64_t)gn_run_meta_int(db, key, otherwise);
 }
 
-/* ---- the directory ---- */
+/* ---- opening and closing ---- */
 
 /* A hunt that is killed at its very start leaves a database without tables. */
 static bool is_blank(sqlite3 *db)
@@ -62,10 +61,8 @@ static bool is_blank(sqlite3 *db)
 	return !gn_run_query(db, "SELECT 1 FROM sqlite_master", &q, NULL) && sqlite3_step(q) == SQLITE_DONE;
 }
 
-/* If the hunt in the journal @path cannot be resumed, set *@ret to a description of it. A finished hunt is
- * resumed only if the limits allow more runs, because the programs under test may have changed since. */
-static int find_obstacle(const char *path, const struct gn_hunt_options *o, uint64_t definition,
-			 const char **ret, struct gn_err *err)
+int gn_journal_find_obstacle(const char *path, const struct gn_hunt_options *o, uint64_t definition,
+			     const char **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 
@@ -88,63 +85,6 @@ static int find_obstacle(const char *path, const struct gn_hunt_options *o, uint
 	if (stored != definition)
 		*ret = "a hunt with other files, options or another version";
 	return 0;
-}
-
-static bool contains_working_directory(const char *dir)
-{
-	GN_CLEANUP(gn_free_p) char *cwd = realpath(".", NULL);
-	const size_t n = strlen(dir);
-
-	return cwd && !strncmp(cwd, dir, n) && (!cwd[n] || cwd[n] == '/');
-}
-
-/* Leave an empty directory in place, because @dir may be a symbolic link to it. */
-static int move_aside(const char *dir, const char *what, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *from = realpath(dir, NULL);
-
-	if (from && contains_working_directory(from))
-		return gn_fail(err, -EINVAL,
-			       "%s holds %s, and the working directory cannot be moved aside; "
-			       "choose another directory with -o",
-			       dir, what);
-	for (unsigned i = 1; from; i++) {
-		GN_CLEANUP(gn_free_p) char *to = gn_format("%s.%u", from, i);
-		bool made;
-
-		if (!access(to, F_OK))
-			continue;
-		if (rename(from, to))
-			break;
-		gn_log(GN_LOG_INFO, "moved %s to %s", what, to);
-		return gn_mkdir_output(from, &made, err);
-	}
-	return gn_fail(err, -errno, "%s holds %s and cannot be renamed: %m; choose another directory with -o",
-		       dir, what);
-}
-
-static int claim_directory(struct gn_journal *j, const struct gn_hunt_options *o, uint64_t definition,
-			   struct gn_err *err)
-{
-	unsigned missing;
-	bool made;
-	int r;
-
-	if (!access(j->path, F_OK)) {
-		const char *what = NULL;
-
-		r = gn_lock_directory(o->dir, "hunt", &j->lock_fd, err);
-		r = r ? r : find_obstacle(j->path, o, definition, &what, err);
-		if (r || !what)
-			return r;
-		r = move_aside(o->dir, what, err);
-		if (r)
-			return r;
-		close(gn_steal_fd(&j->lock_fd));
-	}
-	r = gn_mkdir_above(o->dir, &missing, err);
-	r = r ? r : gn_mkdir_output(o->dir, &made, err);
-	return r ? r : gn_lock_directory(o->dir, "hunt", &j->lock_fd, err);
 }
 
 static int open_database(struct gn_journal *j, uint64_t definition, struct gn_err *err)
@@ -177,7 +117,7 @@ int gn_journal_open(const struct gn_hunt_options *o, struct gn_journal **ret, gn
 	if (r)
 		return r;
 	definition = gn_hash_bytes(definition, gn_exact_version, strlen(gn_exact_version));
-	r = claim_directory(j, o, definition, err);
+	r = gn_hunt_claim_directory(j->path, &j->lock_fd, o, definition, err);
 	r = r ? r : open_database(j, definition, err);
 	*ret_spent = r ? 0 : get_meta(j->db, "spent_ns", 0);
 	return r;

@@ -28,3 +28,13 @@ int gn_journal_finish(struct gn_journal *j, const uint64_t used[GN_HUNT_LIMITS],
 
 /* Forget all outcomes. */
 int gn_journal_clear(struct gn_journal *j, struct gn_err *err);
+
+/* If the hunt in the journal @path cannot be resumed, set *@ret to a description of it. A finished hunt is
+ * resumed only if the limits allow more runs, because the programs under test may have changed since. */
+int gn_journal_find_obstacle(const char *path, const struct gn_hunt_options *o, uint64_t definition,
+			     const char **ret, struct gn_err *err);
+
+/* Lock @o->dir, which then is empty or has a journal @path that can be resumed. The caller closes
+ * *@lock_fd. */
+int gn_hunt_claim_directory(const char *path, int *lock_fd, const struct gn_hunt_options *o,
+			    uint64_t definition, struct gn_err *err);

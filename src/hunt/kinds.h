@@ -46,6 +46,11 @@ extern const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS];
 
 _Static_assert(1u << GN_DRAWN_KINDS <= GN_TRAIT_BYSTANDER, "each kind has a bit among the traits");
 
+static inline const struct gn_program *gn_target_program(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes ? t->nodes[node].program : NULL;
+}
+
 static inline bool gn_is_role(uint32_t target)
 {
 	return target == GN_TARGET_LEADER || target == GN_TARGET_FOLLOWER;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Prepares the topology under test: adds the default checks, lists the properties, and keeps the text from
- * which each trial is assembled. */
+/* The topology under test, with its default checks and its properties, as the template for every trial. */
 #include "hunt/subject.h"
 
 #include <inttypes.h>

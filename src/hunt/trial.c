@@ -3,25 +3,18 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <sys/time.h>
-#include <sys/wait.h>
 
 #include "hunt/watch.h"
 #include "live/checks/bounds.h"
 #include "live/roles/start.h"
 #include "metrics/derive.h"
-#include "sim/simulated_run.h"
 #include "store/gaps.h"
 #include "store/node_data.h"
 #include "store/tree.h"
-#include "study/outcome.h"
-#include "topo/load/inputs.h"
 #include "util/spawn.h"
 
-/* Record the @result of @property, which may be GN_NONE. @reason is unused if the property held. */
-static void trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
-			const char *reason)
+void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
+		    const char *reason)
 {
 	enum { REASON_MAX = 400 };
 	char line[REASON_MAX + 16];
@@ -38,8 +31,7 @@ static void trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_c
 		strcat(o->reasons, line);
 }
 
-/* Give the trial a @status other than complete. Return: 0. */
-static int trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason)
+int gn_trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason)
 {
 	*o = (struct gn_trial_outcome){ .status = status, .value = NAN };
 	snprintf(o->reasons, sizeof(o->reasons), "%s", reason);
@@ -66,10 +58,8 @@ static bool counts_incomplete_events(const struct gn_subject *s, const struct gn
 	return check == GN_NONE || o->broken >> (s->first_check + check) & 1;
 }
 
-/* Take the metric from the measurements @o, and free them. For an event that never reaches the quantile, use
- * the time until the end of the run. */
-static void pick(const struct gn_subject *s, const struct gn_topology *t, struct gn_study_outcome *o,
-		 struct gn_trial_outcome *ret)
+void gn_trial_take_metric(const struct gn_subject *s, const struct gn_topology *t, struct gn_study_outcome *o,
+			  struct gn_trial_outcome *ret)
 {
 	const struct gn_metric *m = s->metric;
 
@@ -87,16 +77,6 @@ static void pick(const struct gn_subject *s, const struct gn_topology *t, struct
 	free(o->times);
 }
 
-/* Store in @ret the metric of the simulation @result, or of the live run in @dir with the database @db. */
-static void metric_of_simulation(const struct gn_subject *s, const struct gn_topology *t,
-				 const struct gn_sim_result *result, struct gn_trial_outcome *ret)
-{
-	struct gn_study_outcome o = { .counted = t->gossip.n_counted };
-
-	gn_study_measure_simulation(t, result, &o);
-	pick(s, t, &o, ret);
-}
-
 static int metric_of_result(const struct gn_subject *s, const struct gn_topology *t, const char *dir,
 			    sqlite3 *db, struct gn_trial_outcome *ret, struct gn_err *err)
 {
@@ -108,7 +88,7 @@ static int metric_of_result(const struct gn_subject *s, const struct gn_topology
 
 	ret->value = v.value;
 	ret->censored = *v.unknown;
-	pick(s, t, &o, ret);
+	gn_trial_take_metric(s, t, &o, ret);
 	return r;
 }
 
@@ -182,9 +162,9 @@ static int judge_property(const struct evidence *e, uint32_t property, struct gn
 	if (r < 0)
 		return r;
 	if (crashed && (result == GN_CHECK_PASSED || !is_proof(e, property)))
-		trial_judge(ret, property, GN_CHECK_UNJUDGED, "a program crashed");
+		gn_trial_judge(ret, property, GN_CHECK_UNJUDGED, "a program crashed");
 	else
-		trial_judge(ret, property, result, why.text);
+		gn_trial_judge(ret, property, result, why.text);
 	return 0;
 }
 
@@ -224,14 +204,14 @@ static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *r
 		snprintf(ret->reasons, sizeof(ret->reasons), "%d %s\n", GN_PROPERTIES_MAX,
 			 gn_db_string(q, 0));
 	ret->notes = take_notes(e, is_valid);
-	trial_judge(ret, e->s->crash, crashed ? GN_CHECK_FAILED : GN_CHECK_PASSED, e->reason.text);
+	gn_trial_judge(ret, e->s->crash, crashed ? GN_CHECK_FAILED : GN_CHECK_PASSED, e->reason.text);
 	r = r ? r : gn_run_derive_missing(e->db, err);
 	for (uint32_t p = e->s->crash != GN_NONE; !r && p < e->s->n_properties; p++)
 		if (is_valid || is_proof(e, p))
 			r = judge_property(e, p, ret, err);
 	if (!r && !is_valid) {
 		ret->held = 0;
-		return ret->broken ? 0 : trial_discard(ret, GN_TRIAL_INVALID, why.text);
+		return ret->broken ? 0 : gn_trial_discard(ret, GN_TRIAL_INVALID, why.text);
 	}
 	return r || !e->s->metric || !e->is_complete ? r : metric_of_result(e->s, e->t, dir, e->db, ret, err);
 }
@@ -251,7 +231,7 @@ static int judge_result(struct evidence *e, const struct gn_watch *w, struct gn_
 		ret->extended = GN_MIN((ended / GN_SEC + 1) * GN_SEC, e->t->duration) - w->duration;
 	if (e->failure == GN_FAILURE_DISK)
 		return gn_fail(err, -ENOSPC, "%s", e->reason.text);
-	return e->failure == GN_FAILURE_ERROR ? trial_discard(ret, GN_TRIAL_REFUSED, e->reason.text)
+	return e->failure == GN_FAILURE_ERROR ? gn_trial_discard(ret, GN_TRIAL_REFUSED, e->reason.text)
 					      : judge(e, w->dir, ret, err);
 }
 
@@ -289,20 +269,21 @@ static int trial_emulate(struct gn_watch *w, struct gn_trial_outcome *ret, struc
 
 	if (w->has_probed) {
 		/* If the run has failed, its error explains why the probe has lost its connection. */
-		trial_discard(ret, GN_TRIAL_COMPLETE,
-			      *w->reason.text && status != -EINTR && *err->text ? err->text : w->reason.text);
+		gn_trial_discard(ret, GN_TRIAL_COMPLETE,
+				 *w->reason.text && status != -EINTR && *err->text ? err->text
+										   : w->reason.text);
 		ret->notes.pace = w->pace;
 		return 0;
 	}
 	if (w->broken != GN_NONE) {
-		trial_judge(ret, w->broken, GN_CHECK_FAILED, w->reason.text);
+		gn_trial_judge(ret, w->broken, GN_CHECK_FAILED, w->reason.text);
 		return 0;
 	}
 	if (is_fatal(status))
 		return status;
 	if (status && access(path, F_OK)) { /* the run did not start */
 		r = gn_run_in_child(check_machine, w->subject, err);
-		return r < 0 ? r : trial_discard(ret, GN_TRIAL_REFUSED, err->text);
+		return r < 0 ? r : gn_trial_discard(ret, GN_TRIAL_REFUSED, err->text);
 	}
 	r = gn_run_open(path, &db, err);
 	if (r)
@@ -331,7 +312,7 @@ static int emulate(const struct gn_subject *s, struct gn_trial trial, const char
 		trial.extension = 0; /* a run in the guest kernel cannot be ended early */
 	r = r ? r : gn_trial_load(s, &trial, &t, err);
 	if (r)
-		return r == -EINVAL ? trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
+		return r == -EINVAL ? gn_trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
 	w.topology = t;
 	r = trial_emulate(&w, ret, err);
 	if (r || !trial.keep)
@@ -339,210 +320,6 @@ static int emulate(const struct gn_subject *s, struct gn_trial trial, const char
 	if (gn_node_data_size(dir) >= NODE_DATA_MAX)
 		gn_node_data_remove(dir);
 	return gn_trial_is_notable(&trial, ret) ? gn_watch_save_digests(&w, err) : 0;
-}
-
-/* ---- simulated trials ---- */
-
-/* A plugin hangs if it needs more than cpu_limit() for one of this many equal parts of the run. */
-enum { PARTS = 100 };
-
-/* A simulation and its result.  */
-struct simulated_trial {
-	const struct gn_subject *s;
-	const struct gn_trial *trial;
-	const struct gn_topology *t; /* only during execute() */
-	bool is_limited;
-	gn_time next_part;
-
-	int status;
-	struct gn_err why;
-	struct gn_trial_outcome outcome;
-};
-
-/* Return the number of bytes that the members hold if each has every event. */
-static double event_bytes(const struct gn_topology *t)
-{
-	double bytes = 0;
-
-	for (uint32_t i = 0; i < t->n_events; i++)
-		bytes += t->events[i].size + 1000;
-	return bytes * t->gossip.n_members;
-}
-
-/* In seconds. The built-in protocols need less than this for a whole run. */
-static time_t cpu_limit(const struct gn_topology *t)
-{
-	return (time_t)(3 + t->gossip.n_members * 1e-3 + event_bytes(t) * 50e-9);
-}
-
-static void restart_cpu_limit(const struct gn_topology *t)
-{
-	setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_sec = cpu_limit(t) }, NULL);
-}
-
-static int on_progress(void *context, const struct gn_sim_progress *p)
-{
-	struct simulated_trial *j = context;
-
-	if (p->now >= j->next_part) {
-		j->next_part = p->now + j->t->duration / PARTS;
-		restart_cpu_limit(j->t);
-	}
-	return 0;
-}
-
-/* Allow 1 GiB in addition to the current address space, the protocol's state and the members' beliefs. */
-static void limit_resources(const struct gn_topology *t)
-{
-	const struct gn_cluster cluster = gn_cluster_of(t);
-	const double members = cluster.members;
-	FILE *statm = fopen("/proc/self/statm", "re");
-	struct gn_sizes sizes = { 0 };
-	double pages;
-
-	signal(SIGPROF, SIG_DFL);
-	sigprocmask(SIG_UNBLOCK, GN_SIGSET(SIGPROF), NULL);
-	restart_cpu_limit(t);
-	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0 });
-	t->gossip.protocol->sizes(&cluster, &sizes);
-	if (statm && fscanf(statm, "%lf", &pages) == 1) {
-		const rlim_t bytes =
-			(rlim_t)(0x1p30 + pages * getpagesize() + (double)sizes.shared + event_bytes(t) +
-				 members * ((double)sizes.head + (double)sizes.body + 64 * members + 4096));
-
-		setrlimit(RLIMIT_AS, &(struct rlimit){ bytes, bytes });
-	}
-	if (statm)
-		fclose(statm);
-}
-
-static int simulate(struct simulated_trial *j)
-{
-	const struct gn_topology *t = j->t;
-	const struct gn_sim_options o = { .topology = t,
-					  .context = j,
-					  .on_progress = j->is_limited ? on_progress : NULL };
-	GN_CLEANUP(gn_sim_result_done) struct gn_sim_result result = { 0 };
-	const int r = gn_sim_run(&o, &result, &j->why);
-
-	if (r)
-		return r;
-	trial_judge(&j->outcome, j->s->crash, GN_CHECK_PASSED, "");
-	for (uint32_t i = 0; i < t->n_checks; i++) {
-		struct gn_err why = { "" };
-		const enum gn_check_outcome judged = gn_sim_judge(t, &result, &t->checks[i], &why);
-
-		trial_judge(&j->outcome, j->s->first_check + i, judged, why.text);
-	}
-	if (j->s->metric)
-		metric_of_simulation(j->s, t, &result, &j->outcome);
-	return 0;
-}
-
-static int write_result(struct simulated_trial *j, const char *dir)
-{
-	const struct gn_simulated_options o = { .topology = j->t,
-						.output = dir,
-						.wanted = { .quiet = true, .no_report = true },
-						.is_isolated = true };
-
-	return GN_MIN(gn_simulated_run(&o, &j->why), 0); /* a failed check is no error */
-}
-
-/* Judge the trial @j, or write its result to the directory @keep. */
-static int execute(struct simulated_trial *j, const char *keep)
-{
-	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	const int r = gn_trial_load(j->s, j->trial, &t, &j->why);
-
-	if (r)
-		return r;
-	j->t = t;
-	if (j->is_limited)
-		limit_resources(t);
-	return keep ? write_result(j, keep) : simulate(j);
-}
-
-/* Describe how a child ended without a result. Return: -EPROTO if the protocol is to blame, or -Exxx. */
-static int explain_death(const struct gn_topology *t, int status, struct gn_err *why)
-{
-	const char *name = t->gossip.protocol->name;
-	const int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-
-	if (status < 0)
-		return gn_fail(why, status, "cannot wait for a simulation: %s", strerror(-status));
-	if (number == SIGINT || number == SIGTERM || number == SIGHUP || number == SIGKILL ||
-	    number == SIGXFSZ)
-		return gn_wrap(why, gn_fail_wait_status(status, why), "the simulation failed");
-	if (number == SIGPROF)
-		return gn_fail(
-			why, -EPROTO,
-			"the protocol %s loops or floods: the simulation advanced by less than 1 %% in %d s of "
-			"CPU time",
-			name, (int)cpu_limit(t));
-	if (number)
-		return gn_fail(why, -EPROTO, "the protocol %s crashed with signal %d (%s)", name, number,
-			       strsignal(number));
-	return gn_fail(why, -EPROTO, "the protocol %s exited with status %d", name, WEXITSTATUS(status));
-}
-
-struct execution {
-	struct simulated_trial *trial;
-	const char *keep;
-};
-
-static int execute_in_child(const void *context, struct gn_err *err)
-{
-	const struct execution *e = context;
-	const int r = execute(e->trial, e->keep);
-
-	*err = e->trial->why;
-	return r;
-}
-
-static int run_in_child(struct simulated_trial *j, const char *keep)
-{
-	struct gn_child_call c = { .spawn = { .name = "a simulation",
-					      .death_signal = SIGKILL,
-					      .stdio = GN_STDIO_ALL_NULL,
-					      .keep = GN_FDS(0, 1, 2) },
-				   .function = execute_in_child,
-				   .context = &(struct execution){ j, keep },
-				   .result = j,
-				   .size = sizeof(*j) };
-
-	j->status = gn_call_in_child(&c, &j->why);
-	if (c.has_died)
-		return explain_death(j->s->topology, c.status, &j->why);
-	if (j->is_limited && j->status == -ENOMEM)
-		return gn_fail(&j->why, -EPROTO,
-			       "the protocol %s floods: the simulation exceeded its memory limit",
-			       j->s->topology->gossip.protocol->name);
-	return j->status;
-}
-
-static int trial_simulate(const struct gn_subject *s, const struct gn_trial *trial,
-			  struct gn_trial_outcome *ret, struct gn_err *err)
-{
-	struct simulated_trial j = {
-		.s = s, .trial = trial, .is_limited = gn_topology_has_plugin(s->topology), .outcome = *ret
-	};
-	int r = j.is_limited ? run_in_child(&j, NULL) : execute(&j, NULL);
-
-	if (r == -EINVAL)
-		return trial_discard(ret, GN_TRIAL_REFUSED, j.why.text);
-	if (!r)
-		*ret = j.outcome;
-	for (uint32_t p = 0; r == -EPROTO && p < s->n_properties; p++)
-		trial_judge(ret, p, p == s->crash ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED,
-			    p == s->crash ? j.why.text : "the protocol crashed");
-	/* A second run writes the result, so that the outcome cannot depend on @keep. That run is slower, and
-	 * has limits only if the first one failed. */
-	if (trial->keep && (!r || r == -EPROTO)) {
-		j = (struct simulated_trial){ .s = s, .trial = trial, .is_limited = r };
-		r = run_in_child(&j, trial->keep);
-	}
-	return r && r != -EPROTO ? gn_fail(err, r, "%s", j.why.text) : 0;
 }
 
 int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const char *scratch,
@@ -555,7 +332,7 @@ int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const
 	if (dir)
 		gn_tree_remove(dir);
 	*ret = (struct gn_trial_outcome){ .value = NAN };
-	const int r = live ? emulate(s, *trial, dir, ret, &why) : trial_simulate(s, trial, ret, &why);
+	const int r = live ? emulate(s, *trial, dir, ret, &why) : gn_trial_simulate(s, trial, ret, &why);
 
 	if (!r && trial->captures && ret->status == GN_TRIAL_REFUSED) {
 		struct gn_trial plain = *trial;

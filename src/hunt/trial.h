@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Executes a trial of a hunt, simulated or live, and judges its properties and the metric to maximize.
- *
- * Each simulation of a plugin has its own process, with limits on CPU time and memory. That costs speed,
- * but a crash becomes a finding, and neither static variables nor corrupted memory reach the next trial.
- */
+/* Executes a trial of a hunt and judges its outcome. A simulated trial is passed on to simulated_trial.c. */
 #pragma once
 
 #include <math.h>
 
 #include "hunt/space.h"
 #include "hunt/subject.h"
+#include "study/outcome.h"
 
 enum gn_trial_status {
 	GN_TRIAL_COMPLETE,
@@ -60,3 +56,19 @@ int gn_trial_fail(const struct gn_trial *trial, int code, const char *why, struc
  */
 int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const char *scratch,
 		 struct gn_trial_outcome *ret, struct gn_err *err);
+
+/* Record the @result of @property, which may be GN_NONE. @reason is unused if the property held. */
+void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
+		    const char *reason);
+
+/* Give the trial a @status other than complete. Return: 0. */
+int gn_trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason);
+
+/* Take the metric from the measurements @o, and free them. For an event that never reaches the quantile, use
+ * the time until the end of the run. */
+void gn_trial_take_metric(const struct gn_subject *s, const struct gn_topology *t, struct gn_study_outcome *o,
+			  struct gn_trial_outcome *ret);
+
+/* Like gn_trial_run(), for a simulated trial whose outcome @ret is initialized. */
+int gn_trial_simulate(const struct gn_subject *s, const struct gn_trial *trial, struct gn_trial_outcome *ret,
+		      struct gn_err *err);

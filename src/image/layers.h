@@ -34,3 +34,17 @@ int gn_layers_hold_next(const struct gn_fetch *request, struct gn_layer_keys *ke
 
 /* Return a cache key for @text that also depends on the ID mapping and on the format of the cache. */
 struct gn_sha256 gn_layers_key(const struct gn_container_ids *ids, const char *text);
+
+struct gn_layer_job {
+	struct gn_blob archive;
+	const struct gn_container_ids *ids;
+	struct gn_stack stack; /* its top layer is empty and belongs to root of the container */
+	uint64_t limit;	       /* for @bytes, and for the uncompressed archive */
+
+	uint64_t bytes;		  /* result: an estimate of the disk space */
+	struct gn_sha256 diff_id; /* result: the hash of the uncompressed archive */
+};
+
+/* Unpack u->archive in a child process that is root of a container. Return: 0, -EDQUOT if the layer exceeds
+ * the limit, or another -Exxx. After a failure, the caller removes the top layer. */
+int gn_layer_unpack(struct gn_layer_job *u, struct gn_err *err);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Converts network descriptions from other tools (graph files, latency tables and Miminet networks) into
- * topology files. */
+/* Recognizes the format of a network description from another tool (a graph file, a latency table or a
+ * Miminet network), and converts it into a topology file. */
 #pragma once
 
 #include "config/diagnostics.h"
