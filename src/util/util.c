@@ -40,6 +40,29 @@ bool gn_has_word(const char *words, const char *word)
 	return false;
 }
 
+bool gn_is_one_of(const char *key, const char *words)
+{
+	char word[40] = " ";
+	const size_t n = strnlen(key, sizeof(word));
+
+	if (n + 3 > sizeof(word))
+		return false;
+	memcpy(word + 1, key, n);
+	word[n + 1] = ' ';
+	return strcasestr(words, word);
+}
+
+bool gn_contains_any(const char *text, const char *parts)
+{
+	for (size_t n; *parts; parts += n + !!parts[n]) {
+		n = strcspn(parts, "|");
+		for (const char *s = text; *s; s++)
+			if (!strncasecmp(s, parts, n))
+				return true;
+	}
+	return false;
+}
+
 bool gn_is_below(const char *path, const char *dir)
 {
 	const size_t n = strlen(dir);

@@ -117,6 +117,12 @@ bool gn_ends_with(const char *text, const char *end);
 /* Return true if @word occurs in the space-separated list @words. A NULL list is empty. */
 bool gn_has_word(const char *words, const char *word);
 
+/* Return true if @key is in @words, ignoring case. Each word in @words has a space before and after it. */
+bool gn_is_one_of(const char *key, const char *words);
+
+/* Return true if @text contains one of the @parts, which are separated by bars, ignoring case. */
+bool gn_contains_any(const char *text, const char *parts);
+
 /**
  * gn_nearest() - find the closest candidate to a misspelled @word, for a "did you mean" hint.
  * @next: returns the i-th candidate, or NULL after the last.

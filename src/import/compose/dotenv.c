@@ -156,3 +156,19 @@ void gn_model_read_dotenv(const struct gn_model_scope *s, struct gn_location at,
 
 	gn_model_parse_dotenv(s, text, source, raw, into);
 }
+
+struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const struct gn_yaml *files,
+					  struct gn_location at)
+{
+	struct gn_model_loader *l = s->loader;
+	struct gn_yaml *all = gn_model_node(l, GN_YAML_MAP, at);
+	const char *standard = gn_model_path(s, at, ".env");
+
+	GN_EACH (file, files)
+		gn_model_read_dotenv(s, file->loc, file->text, false, all);
+	if (!files && gn_model_exists(l, standard))
+		gn_model_read_dotenv(s, at, standard, false, all);
+	GN_EACH (y, s->variables)
+		gn_model_set(l, all, y->key, y->text);
+	return all;
+}

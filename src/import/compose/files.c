@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Resolves the paths in Compose files, and reads the files that they name. */
+/* Gives the Compose loader access to the files that a project names, within the limits of the loader. */
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -100,6 +100,9 @@ void gn_model_parse_dotenv(const struct gn_model_scope *s, const char *text, uin
 			   struct gn_yaml *into);
 void gn_model_read_dotenv(const struct gn_model_scope *s, struct gn_location at, const char *path, bool raw,
 			  struct gn_yaml *into);
+/* Return the variables of the paths @files, or of .env if that is NULL, overridden by those of @s. */
+struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const struct gn_yaml *files,
+					  struct gn_location at);
 /* Return a copy of the parsed @document with aliases, merge keys, variables and the types of scalars
  * resolved. */
 struct gn_yaml *gn_model_expand(const struct gn_model_scope *s, const struct gn_yaml *document);
@@ -165,9 +168,6 @@ void gn_model_complete(const struct gn_model_scope *s, const struct gn_model_rul
 /* Return the list of the documents of a Compose file. */
 struct gn_yaml *gn_model_parse(struct gn_model_loader *l, const char *text, size_t n, uint32_t source);
 struct gn_yaml *gn_model_parse_file(struct gn_model_loader *l, struct gn_location at, const char *path);
-/* Return the variables of the paths @files, or of .env if that is NULL, overridden by those of @s. */
-struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const struct gn_yaml *files,
-					  struct gn_location at);
 /* Merge the list of parsed @files into a complete project. @depth counts the projects that include it. */
 struct gn_yaml *gn_model_load(const struct gn_model_scope *s, const struct gn_yaml *files, unsigned depth);
 /* Apply the @profiles (a list), read the services' files, add what is implied, and report inconsistencies. */

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Does the work of `docker compose config`: determines the files, variables, name and profiles of a project
- * as that command does, builds the model from them, and formats it as JSON. */
+/* Builds the model of a Compose project from the files, variables, name and profiles that `docker compose`
+ * would choose. */
 #include "import/compose/model.h"
 
 #include <ctype.h>
-#include <jansson.h>
 #include <limits.h>
 #include <pwd.h>
 #include <string.h>
@@ -217,34 +216,4 @@ bool gn_compose_read(struct gn_yaml_reader *r, const struct gn_compose_options *
 	if (l.under_sudo)
 		gn_restore_root();
 	return complete && !r->diag->no_memory && gn_diag_count(r->diag) == errors;
-}
-
-static json_t *to_json(const struct gn_yaml *y)
-{
-	if (y->text) {
-		json_t *value = gn_yaml_is_null(y) ? json_null()
-				: y->quoted	   ? NULL
-						   : json_loads(y->text, JSON_DECODE_ANY, NULL);
-
-		return value ? value : json_string(y->text);
-	}
-	json_t *json = y->kind == GN_YAML_MAP ? json_object() : json_array();
-
-	GN_EACH (child, y) {
-		if (y->kind == GN_YAML_MAP ? json_object_set_new(json, child->key, to_json(child))
-					   : json_array_append_new(json, to_json(child))) {
-			json_decref(json);
-			return NULL;
-		}
-	}
-	return json;
-}
-
-char *gn_compose_json(const struct gn_yaml *root)
-{
-	json_t *json = to_json(root);
-	char *text = json ? json_dumps(json, JSON_INDENT(2) | JSON_REAL_PRECISION(15)) : NULL;
-
-	json_decref(json);
-	return text;
 }

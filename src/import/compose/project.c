@@ -155,22 +155,6 @@ static void apply_include(const struct gn_model_scope *outer, struct gn_yaml *ro
 	import_project(l, root, gn_model_load(&s, files, depth + 1));
 }
 
-struct gn_yaml *gn_model_read_environment(const struct gn_model_scope *s, const struct gn_yaml *files,
-					  struct gn_location at)
-{
-	struct gn_model_loader *l = s->loader;
-	struct gn_yaml *all = gn_model_node(l, GN_YAML_MAP, at);
-	const char *standard = gn_model_path(s, at, ".env");
-
-	GN_EACH (file, files)
-		gn_model_read_dotenv(s, file->loc, file->text, false, all);
-	if (!files && gn_model_exists(l, standard))
-		gn_model_read_dotenv(s, at, standard, false, all);
-	GN_EACH (y, s->variables)
-		gn_model_set(l, all, y->key, y->text);
-	return all;
-}
-
 /* Give the variables without a value in @map the values that the project has for them. A variable that has
  * none there either stays in @map only if @keep_unset is true. */
 static void inherit_variables(const struct gn_model_scope *s, struct gn_yaml *map, bool keep_unset)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Resolves the endpoints of the imported links, merges parallel links and finds the connected components. */
+/* Reduces an imported graph to a network in which hosts can reach each other. Links get their endpoints,
+ * loops, parallel links and external sites disappear, and one connected component is chosen for gossip. */
 #include <string.h>
 
 #include "import/map/map.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Estimates missing link delays from the coordinates of the sites, and clamps link values to what netem
- * supports. */
+/* Settles the timing of the imported links. A missing delay is estimated from the coordinates of the sites;
+ * the delay then limits the jitter and the rate that a link can have. */
 #include <math.h>
 #include <string.h>
 

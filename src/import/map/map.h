@@ -3,7 +3,7 @@
  * The intermediate representation of a network imported from another tool's file: a graph of sites (locations
  * such as cities or data centers) and links. The parser of each file format fills in the graph, which is then
  * written out as a topology file with one router per site. If the file lists its own hosts and switches, they
- * are vertices of the graph too. The input that a parser does not use is collected for warnings.
+ * are vertices of the graph too.
  */
 #pragma once
 

@@ -7,29 +7,6 @@
 
 #include "util/util.h"
 
-bool gn_is_one_of(const char *key, const char *words)
-{
-	char word[40] = " ";
-	const size_t n = strnlen(key, sizeof(word));
-
-	if (n + 3 > sizeof(word))
-		return false;
-	memcpy(word + 1, key, n);
-	word[n + 1] = ' ';
-	return strcasestr(words, word);
-}
-
-bool gn_contains_any(const char *text, const char *parts)
-{
-	for (size_t n; *parts; parts += n + !!parts[n]) {
-		n = strcspn(parts, "|");
-		for (const char *s = text; *s; s++)
-			if (!strncasecmp(s, parts, n))
-				return true;
-	}
-	return false;
-}
-
 /* Return the length of the first of the @n @prefixes that @s starts with, or 0. */
 static size_t match_prefix(const char *s, const char *const *prefixes, size_t n)
 {

@@ -11,12 +11,6 @@ static inline bool gn_is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-/* Return true if @key is in @words, ignoring case. Each word in @words has a space before and after it. */
-bool gn_is_one_of(const char *key, const char *words);
-
-/* Return true if @text contains one of the @parts, which are separated by bars, ignoring case. */
-bool gn_contains_any(const char *text, const char *parts);
-
 /**
  * gn_number_read() - parse a finite decimal number, with optional thousands separators.
  * @decimal: the decimal separator, '.' or ','.

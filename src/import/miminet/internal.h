@@ -54,6 +54,7 @@ struct mimi {
  */
 
 const struct gn_yaml *gn_mimi_get(const struct gn_yaml *map, const char *key);
+const char *gn_mimi_get_text(const struct gn_yaml *map, const char *key); /* "" if absent or not a scalar */
 /* Like gn_mimi_get(), but report an error if the value is absent. */
 const struct gn_yaml *gn_mimi_require(struct mimi *m, const struct gn_yaml *map, const char *key);
 const struct gn_yaml *gn_mimi_first(struct mimi *m, const struct gn_yaml *list);
@@ -75,7 +76,6 @@ void gn_mimi_put(struct mimi *m, struct gn_yaml *parent, const char *key, const 
 /* Add @text to the values at @key of @map, unless it is already present. A second value turns the scalar
  * into a list. */
 void gn_mimi_add(struct mimi *m, struct gn_yaml *map, const char *key, const char *text);
-const char *gn_mimi_get_text(const struct gn_yaml *map, const char *key); /* "" if absent or not a scalar */
 
 /* ---- node.c: tracking the state of a node during its configuration ---- */
 
@@ -105,3 +105,9 @@ void gn_mimi_warn_unread(struct mimi *m, const struct gn_yaml *root);
 
 void gn_mimi_network(struct mimi *m, const struct gn_yaml *root);
 void gn_mimi_jobs(struct mimi *m, const struct gn_yaml *jobs);
+
+/* ---- options.c: filtering the options of commands ---- */
+
+/* Validate the ping or traceroute options in @y and append them to @words, the argument list of @program. */
+void gn_mimi_append_options(struct mimi *m, const char *program, const struct gn_yaml *y,
+			    struct gn_yaml *words);

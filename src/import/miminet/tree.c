@@ -35,13 +35,6 @@ void gn_mimi_put(struct mimi *m, struct gn_yaml *parent, const char *key, const 
 	y->quoted = gn_yaml_is_null(y) || strchr(text, ':');
 }
 
-const char *gn_mimi_get_text(const struct gn_yaml *map, const char *key)
-{
-	const struct gn_yaml *y = gn_mimi_get(map, key);
-
-	return y && y->text ? y->text : "";
-}
-
 void gn_mimi_add(struct mimi *m, struct gn_yaml *map, const char *key, const char *text)
 {
 	struct gn_yaml *old = gn_yaml_get(map, key);

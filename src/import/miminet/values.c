@@ -15,6 +15,13 @@ const struct gn_yaml *gn_mimi_get(const struct gn_yaml *map, const char *key)
 	return !y || gn_yaml_is_null(y) || (y->text && !*y->text) ? NULL : y;
 }
 
+const char *gn_mimi_get_text(const struct gn_yaml *map, const char *key)
+{
+	const struct gn_yaml *y = gn_mimi_get(map, key);
+
+	return y && y->text ? y->text : "";
+}
+
 const struct gn_yaml *gn_mimi_require(struct mimi *m, const struct gn_yaml *map, const char *key)
 {
 	const struct gn_yaml *y = gn_mimi_get(map, key);

@@ -66,6 +66,9 @@ bool gn_table_add_cell(struct gn_table *t, struct gn_cell cell);
  * statement that the latencies are one-way or round-trip. Record the findings in @t. */
 void gn_table_scan_hints(struct gn_table *t, const char *words);
 
+/* Return false after reporting an error if the cells of @t do not look like latencies. */
+bool gn_table_check_contents(const struct gn_table *t);
+
 /* ---- markdown.c ---- */
 
 /* A range of whole lines of a file. */

@@ -148,3 +148,11 @@ bool gn_collector_has_restarted(struct gn_collector *c, uint32_t node, int64_t s
 
 /* Return the crashes of the program of @node if the last one was at @since or later, and otherwise NULL. */
 const struct gn_crashes *gn_collector_crashes(struct gn_collector *c, uint32_t node, int64_t since);
+
+/* Mark all events as not received by @member, which restarts at @born. Its ring buffer is not read. */
+void gn_collector_begin_generation(struct gn_collector *c, uint32_t member, gn_time born);
+
+/* Handle a GN_RECORD_RESTART, a GN_RECORD_CRASH_TEXT or a validated GN_RECORD_CRASH of @member. */
+void gn_collector_add_restart(struct gn_collector *c, uint32_t member, const struct gn_record *r);
+void gn_collector_add_crash_text(struct gn_collector *c, uint32_t member, const struct gn_record *r);
+void gn_collector_add_crash(struct gn_collector *c, uint32_t member, const struct gn_record *r);

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Lists the running networks, finds one by its name or path, connects to its control socket, and decodes its
- * replies.
- */
+/* Finds running networks, all of them or one by its name or path, by querying their control sockets. */
 #include "live/control/client.h"
 
 #include <string.h>
@@ -12,40 +9,6 @@
 #include "store/directory.h"
 #include "store/reader.h"
 #include "util/printable.h"
-
-/* ---- replies ---- */
-
-#define REPLY_TIMEOUT (10 * GN_SEC)
-
-int gn_control_parse_error(struct gn_unpack *u, struct gn_err *err)
-{
-	int code = (int)gn_unpack_u32(u);
-	GN_CLEANUP(gn_free_p) char *message = gn_unpack_string(u);
-
-	if (message)
-		gn_make_printable(message);
-	return gn_fail(err, code > 0 ? -code : -EIO, "%s",
-		       message ? message : "the running network refused the request");
-}
-
-int gn_control_wait_reply(struct gn_channel *c, enum gn_message_type wanted, struct gn_unpack *ret,
-			  struct gn_err *err)
-{
-	struct gn_channel_message m;
-	int r = gn_channel_wait(c, REPLY_TIMEOUT, &m, err);
-
-	if (r < 0)
-		return gn_wrap(err, r, "no reply from the running network");
-	gn_unpack_init(ret, m.data, m.len);
-	gn_unpack_u32(ret);
-	if (m.type == GN_MESSAGE_EXEC_FAILED)
-		return gn_control_parse_error(ret, err);
-	if (m.type != wanted)
-		return gn_fail(err, -EBADMSG,
-			       "unexpected reply from the running network; it may be "
-			       "run by another version of gossipnet");
-	return 0;
-}
 
 /* ---- connecting and listing ---- */
 
@@ -300,7 +263,7 @@ static bool list_own_run(const char *run, struct gn_running **ret, size_t *ret_n
 	if (!dir || !socket || strcmp(run, dir))
 		return false;
 	snprintf(own.socket, sizeof(own.socket), "%s", socket);
-	if (inquire(&own, REPLY_TIMEOUT, &(gn_dur){ INFO_TIMEOUT }) < 0 || strcmp(own.dir, dir)) {
+	if (inquire(&own, GN_CONTROL_REPLY_TIMEOUT, &(gn_dur){ INFO_TIMEOUT }) < 0 || strcmp(own.dir, dir)) {
 		free_strings(&own);
 		return false;
 	}

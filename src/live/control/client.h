@@ -44,6 +44,8 @@ void gn_exec_share_pids(bool shares);
  * number. */
 enum { GN_CLIENT_SESSION = 1 };
 
+#define GN_CONTROL_REPLY_TIMEOUT (10 * GN_SEC)
+
 /*
  * Wait for a reply of type @wanted on the control connection @c. @ret receives the payload that follows
  * the session number, valid until the next call on @c. Return: 0; -ETIMEDOUT; -EPIPE; -EBADMSG for a reply

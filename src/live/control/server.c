@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The server side of a run's control socket: accepts the connections of trusted users, and serves their
- * requests.
- *
- * Inside a user namespace, all users that are not mapped have the same ID, that of nobody. A rootless run
- * therefore leaves a process outside, the acceptor, which checks each peer and passes the connection on.
- */
+/* Serves the requests on a run's control socket, locally or by relaying them to the guest kernel or an
+ * agent. */
 #include <sched.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
 #include "live/channel/dispatcher.h"
+#include "live/control/acceptor.h"
 #include "live/control/control.h"
 #include "live/control/exec_server.h"
 #include "live/netlink/namespace.h"
@@ -22,67 +17,7 @@
 #include "util/fd_passing.h"
 #include "util/log.h"
 #include "util/privileges.h"
-#include "util/proc.h"
 #include "util/spawn.h"
-
-/* ---- accepting connections ---- */
-
-/* Return the peer of the connection @fd, which is no user and no process after an error. */
-static struct ucred peer_of(int fd)
-{
-	struct ucred peer = { .uid = (uid_t)-1 };
-
-	getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) });
-	return peer;
-}
-
-/* Accept a connection without blocking. Return: the connection if the peer belongs to the test command or,
- * unless the listener is @in_node, is root or the same user as this process; otherwise -1. */
-static int accept_trusted(int listener, pid_t test_guard, bool in_node)
-{
-	GN_CLEANUP(gn_close_p) int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-	const struct ucred peer = peer_of(fd);
-	const bool is_owner = peer.uid == 0 || peer.uid == geteuid();
-
-	if (!is_owner && peer.uid != gn_sudo_uid())
-		return -1;
-	return (is_owner && !in_node) || (test_guard && gn_proc_descends_from(peer.pid, test_guard))
-		       ? gn_steal_fd(&fd)
-		       : -1;
-}
-
-static _Noreturn void pass_connections(int listener, pid_t test_guard, int server)
-{
-	prctl(PR_SET_NAME, "control socket", 0, 0, 0);
-	for (;;) {
-		gn_wait_for(listener, POLLIN, GN_NEVER);
-		GN_CLEANUP(gn_close_p) int fd = accept_trusted(listener, test_guard, false);
-
-		if (fd >= 0)
-			gn_send_with_fd(server, "", 1, fd);
-	}
-}
-
-/*
- * Start the acceptor for the listening socket *@listener, and replace that socket by one from which
- * gn_receive_with_fd() reads one byte with each connection. Return: the acceptor's PID, or -Exxx.
- */
-static pid_t acceptor_start(int *listener, pid_t test_guard, struct gn_err *err)
-{
-	int end = -1;
-	const struct gn_spawn_options o = { .name = "the control socket's process",
-					    .death_signal = SIGKILL,
-					    .block_signals = true,
-					    .keep = GN_FDS(*listener),
-					    .ret_socket = &end };
-	const pid_t pid = gn_spawn(&o, err);
-
-	if (pid == 0)
-		pass_connections(*listener, test_guard, end);
-	close(*listener);
-	*listener = end;
-	return pid;
-}
 
 enum {
 	/* The extra slots remain when all guest sessions are in use: for gossipnet ls, and for one more
@@ -384,7 +319,7 @@ static int handle_start(struct gn_control_server *s, struct client *c, const str
 
 	if (u.bad || c->session)
 		return -EBADMSG;
-	if (gn_sudo_uid() && peer_of(gn_channel_fd(c->channel)).uid)
+	if (gn_sudo_uid() && gn_socket_peer(gn_channel_fd(c->channel)).uid)
 		return exec_for_sudo_user(s, c, m, name);
 	if (guest_has_nodes(s))
 		return open_session(s, c, m, name);
@@ -505,7 +440,7 @@ static int next_connection(struct gn_control_server *s)
 	int fd = -1;
 
 	if (!s->acceptor)
-		return accept_trusted(s->listener, s->o.test_guard, false);
+		return gn_accept_trusted(s->listener, s->o.test_guard, false);
 	if (!gn_receive_with_fd(s->listener, &(char){ 0 }, 1, &fd)) {
 		gn_descriptor_watch(&s->loop, &s->listener_ready, 0);
 		gn_log(GN_LOG_WARNING, "the control socket's process died; the run continues, but commands "
@@ -518,7 +453,7 @@ static void on_connection(struct gn_descriptor *d)
 {
 	struct gn_control_server *s = d->context;
 	GN_CLEANUP(gn_close_p)
-	int fd = d == &s->in_node ? accept_trusted(d->fd, s->o.test_guard, true) : next_connection(s);
+	int fd = d == &s->in_node ? gn_accept_trusted(d->fd, s->o.test_guard, true) : next_connection(s);
 	struct client *c = NULL;
 
 	if (fd < 0)
@@ -576,7 +511,7 @@ static int start_listening(struct gn_control_server *s)
 	if (s->listener < 0 || bind_random(s->listener, s->name) < 0 || listen(s->listener, CLIENTS) < 0)
 		return -errno;
 	if (s->o.environment.is_rootless &&
-	    (s->acceptor = acceptor_start(&s->listener, s->o.test_guard, NULL)) < 0)
+	    (s->acceptor = gn_acceptor_start(&s->listener, s->o.test_guard, NULL)) < 0)
 		return s->acceptor;
 	s->listener_ready =
 		(struct gn_descriptor){ .fd = s->listener, .on_ready = on_connection, .context = s };

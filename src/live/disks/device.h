@@ -49,3 +49,6 @@ int gn_device_mount(const struct gn_device *d, const char *path, gid_t untrusted
 
 /* After a power loss, stop and unmount the file system at @path. */
 void gn_device_unmount(const char *path);
+
+/* In the child of gn_device_start(), answer the requests on @fuse from the file @image. */
+_Noreturn void gn_device_serve(const struct gn_device *d, int fuse, int image, uint64_t seed);

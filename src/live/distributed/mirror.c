@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Replicates the state of the agents' nodes to the coordinator: their processes, counters and ring buffers.
+ * The sender and the receiver share this file, because the formats of their messages are private. */
 #include "live/distributed/mirror.h"
 
 #include <limits.h>

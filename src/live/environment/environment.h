@@ -30,3 +30,8 @@ int gn_environment_choose(const struct gn_topology *t, const char *kernel, const
 
 /* Like gn_network_probe(), but inside a user namespace if a run of this process would need one. */
 int gn_environment_probe(const struct gn_kernel_feature *f, struct gn_err *err);
+
+/* In a child process, try each privileged step that a rootless run needs. Return: 0, or -Exxx with the first
+ * obstacle and its remedy in @err. */
+int gn_try_rootless(const struct gn_topology *t, const struct gn_environment *environment,
+		    struct gn_err *err);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Translates networks, the names that services have on them, and published ports. */
+/* Translates the networking of a project: its networks, and the attachments, names, resolver settings and
+ * published ports of each service. */
 #include <string.h>
 
 #include "import/compose/translate/internal.h"
