@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Decides when a live run ends, and carries out the steps that end it. The steps are in the order of their
- * declarations in emulation.h.
- */
+/* The last phase of a live run, from the decision to end it to the closed result. The steps are in the order
+ * of their declarations in emulation.h. */
 #include <string.h>
 
 #include "live/checks/checks.h"

@@ -4,8 +4,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <mntent.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -67,145 +65,9 @@ static int write_file(const char *dir, const char *file, const char *text)
 	return gn_sysctl_write(path, text);
 }
 
-/* Like gn_sysctl_read(), for a file in @dir. */
-static uint64_t read_number(const char *dir, const char *file, const char *key, uint64_t fallback)
-{
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, file);
-
-	return gn_sysctl_read(path, key, fallback);
-}
-
 static char *node_dir(const struct hierarchy *h, const char *node)
 {
 	return gn_format("%s/node.%s", h->base, node);
-}
-
-/* ---- mount points ---- */
-
-static bool has_word(const char *dir, const char *file, const char *word)
-{
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, file);
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
-	char one[64];
-	bool found = false;
-
-	while (f && !found && fscanf(f, "%63s", one) == 1)
-		found = !strcmp(one, word);
-	return found;
-}
-
-/* Return the mount point of a controller, which the caller frees, or NULL. @ret_version: 1 or 2. */
-static char *find_mount(const char *controller, int *ret_version)
-{
-	FILE *mounts = setmntent("/proc/self/mounts", "re");
-	struct mntent *m;
-	char *found = NULL;
-
-	while (mounts && !found && (m = getmntent(mounts))) {
-		bool is_v1 = !strcmp(m->mnt_type, "cgroup") && hasmntopt(m, controller);
-		bool is_v2 = !strcmp(m->mnt_type, "cgroup2") &&
-			     has_word(m->mnt_dir, "cgroup.controllers", controller);
-
-		if (!is_v1 && !is_v2)
-			continue;
-		*ret_version = is_v1 ? 1 : 2;
-		found = gn_strdup(m->mnt_dir);
-	}
-	if (mounts)
-		endmntent(mounts);
-	return found;
-}
-
-/* ---- limits of this process ---- */
-
-/* Return whether the comma-separated @list contains @name. The empty list contains only "". */
-static bool is_listed(char *list, const char *name)
-{
-	while (list)
-		if (!strcmp(strsep(&list, ","), name))
-			return true;
-	return false;
-}
-
-/* Return this process's cgroup directory below @mount. Lines have the form "NUMBER:CONTROLLERS:PATH";
- * version 2 lists no controllers. */
-static char *own_dir(const char *mount, const char *controller)
-{
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen("/proc/self/cgroup", "re");
-	char line[PATH_MAX], *found = NULL;
-
-	while (f && !found && fgets(line, sizeof(line), f)) {
-		char *rest = line;
-
-		if (strsep(&rest, ":") && is_listed(strsep(&rest, ":"), controller) && rest)
-			found = gn_format("%s%s", mount, strcmp(rest, "/\n") ? strsep(&rest, "\n") : "");
-	}
-	return found;
-}
-
-/* Return the smallest remaining allowance of this process's cgroup and its ancestors. @limit: the limit
- * file for each version. @used: the usage file, or NULL to assume no usage. */
-static uint64_t least_left(const char *controller, const char *const limit[2], const char *used)
-{
-	int version = 0;
-	GN_CLEANUP(gn_free_p) char *mount = find_mount(controller, &version);
-	GN_CLEANUP(gn_free_p) char *dir = mount ? own_dir(mount, version == 1 ? controller : "") : NULL;
-	uint64_t least = UINT64_MAX;
-
-	for (; dir && strlen(dir) >= strlen(mount); *strrchr(dir, '/') = '\0') {
-		const uint64_t most = read_number(dir, limit[version - 1], "", UINT64_MAX);
-		const uint64_t taken = used ? read_number(dir, used, "", 0) : 0;
-
-		least = GN_MIN(least, most > taken ? most - taken : 0);
-	}
-	return least;
-}
-
-uint64_t gn_cgroups_own_processes(void)
-{
-	return least_left("pids", (const char *[]){ "pids.max", "pids.max" }, "pids.current");
-}
-
-uint64_t gn_cgroups_own_memory(void)
-{
-	return least_left("memory", (const char *[]){ "memory.limit_in_bytes", "memory.max" }, NULL);
-}
-
-/* Version 2 has "QUOTA PERIOD" or "max PERIOD" in one file. In version 1, a quota of -1 is no limit. */
-uint64_t gn_cgroups_own_cpus(void)
-{
-	int version = 0;
-	GN_CLEANUP(gn_free_p) char *mount = find_mount("cpu", &version);
-	GN_CLEANUP(gn_free_p) char *dir = mount ? own_dir(mount, version == 1 ? "cpu" : "") : NULL;
-	uint64_t least = UINT64_MAX;
-
-	for (; dir && strlen(dir) >= strlen(mount); *strrchr(dir, '/') = '\0') {
-		const uint64_t quota = read_number(dir, version == 1 ? "cpu.cfs_quota_us" : "cpu.max", "", 0);
-		const uint64_t period = version == 1 ? read_number(dir, "cpu.cfs_period_us", "", 0)
-						     : read_number(dir, "cpu.max", " ", 0);
-
-		if (quota && quota != UINT64_MAX && period)
-			least = GN_MIN(least, (quota + period - 1) / period);
-	}
-	return least;
-}
-
-static gn_dur read_throttled(const char *dir, int version)
-{
-	return version == 1 ? read_number(dir, "cpu.stat", "throttled_time ", 0)
-			    : read_number(dir, "cpu.stat", "throttled_usec ", 0) * GN_USEC;
-}
-
-gn_dur gn_cgroups_own_throttled(void)
-{
-	int version = 0;
-	GN_CLEANUP(gn_free_p) char *mount = find_mount("cpu", &version);
-	GN_CLEANUP(gn_free_p) char *dir = mount ? own_dir(mount, version == 1 ? "cpu" : "") : NULL;
-	gn_dur sum = 0;
-
-	for (; dir && strlen(dir) >= strlen(mount); *strrchr(dir, '/') = '\0')
-		sum += read_throttled(dir, version);
-	return sum;
 }
 
 /* ---- cleanup ---- */
@@ -256,7 +118,7 @@ static void remove_all(const void *cgroups)
  */
 static char *highest_writable(const char *mount, const char *controller)
 {
-	GN_CLEANUP(gn_free_p) char *own = own_dir(mount, controller);
+	GN_CLEANUP(gn_free_p) char *own = gn_cgroup_own_dir(mount, controller);
 
 	for (char *end = own ? own + strlen(mount) : NULL; end && *end; end = strchr(end + 1, '/')) {
 		GN_CLEANUP(gn_free_p) char *dir = gn_strndup(own, (size_t)(end - own));
@@ -272,7 +134,7 @@ static char *highest_writable(const char *mount, const char *controller)
 static char *parent_of_runs(enum gn_cgroup_kind kind, int *ret_version)
 {
 	const char *controller = kinds[kind].controller;
-	GN_CLEANUP(gn_free_p) char *mount = find_mount(controller, ret_version);
+	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount(controller, ret_version);
 
 	return mount ? highest_writable(mount, *ret_version == 1 ? controller : "") : NULL;
 }
@@ -351,11 +213,12 @@ static int vacate(const char *dir)
 {
 	int n = 1;
 
-	if (!has_word(dir, "cgroup.type", "domain") ||
-	    read_number(dir, "cgroup.procs", "", UINT64_MAX) == UINT64_MAX)
+	if (!gn_cgroup_has_word(dir, "cgroup.type", "domain") ||
+	    gn_cgroup_read_number(dir, "cgroup.procs", "", UINT64_MAX) == UINT64_MAX)
 		return 0;
-	if (has_word(dir, "cgroup.procs", "0") ||
-	    !(has_word(dir, "cgroup.procs", "1") || has_word(dir, "init/cgroup.procs", "1")))
+	if (gn_cgroup_has_word(dir, "cgroup.procs", "0") ||
+	    !(gn_cgroup_has_word(dir, "cgroup.procs", "1") ||
+	      gn_cgroup_has_word(dir, "init/cgroup.procs", "1")))
 		return -EBUSY;
 	for (int tries = 0; n > 0 && tries < REMOVE_TRIES;
 	     tries++) { /* processes may be forking or exiting */
@@ -574,7 +437,7 @@ int gn_cgroups_limit(struct gn_cgroups *c, enum gn_cgroup_kind kind, const char 
 					  : limit_memory(h, dir, value);
 	if (r == 0 && of_container && kind == GN_CGROUP_CPU)
 		*GN_APPEND(c->at_zero, c->n_at_zero, c->at_zero_cap) =
-			(struct throttled){ node, read_throttled(dir, h->version) };
+			(struct throttled){ node, gn_cgroup_read_throttled(dir, h->version) };
 	if (r == 0 && pid)
 		r = join(dir, pid);
 	return r < 0 && r != -ESRCH ? gn_fail(err, r, "node %s: cannot set the %s limit in %s: %s", node,
@@ -618,8 +481,8 @@ gn_dur gn_cgroups_end_cpu(const struct gn_cgroups *c, const char *node)
 		return 0;
 	for (size_t i = c->n_at_zero; i--;)
 		if (!strcmp(c->at_zero[i].node, node))
-			return read_throttled(dir, h->version) - c->at_zero[i].time;
-	return read_throttled(dir, h->version);
+			return gn_cgroup_read_throttled(dir, h->version) - c->at_zero[i].time;
+	return gn_cgroup_read_throttled(dir, h->version);
 }
 
 bool gn_cgroups_oom_killed(const struct gn_cgroups *c, const char *node)
@@ -627,6 +490,6 @@ bool gn_cgroups_oom_killed(const struct gn_cgroups *c, const char *node)
 	const struct hierarchy *h = &c->of[GN_CGROUP_MEMORY];
 	GN_CLEANUP(gn_free_p) char *dir = h->ready ? node_dir(h, node) : NULL;
 
-	return dir &&
-	       read_number(dir, h->version == 1 ? "memory.oom_control" : "memory.events", "oom_kill ", 0) > 0;
+	return dir && gn_cgroup_read_number(dir, h->version == 1 ? "memory.oom_control" : "memory.events",
+					    "oom_kill ", 0) > 0;
 }

@@ -2,8 +2,7 @@
 /*
  * CPU and memory limits for node processes, implemented with cgroup v1 or v2, whichever is mounted. A
  * separate process removes the cgroups of a run, even if the run is killed with SIGKILL. A run also holds
- * them with flock(), and the next run removes those that nobody holds. The module reads the limits of
- * gossipnet's own cgroup as well.
+ * them with flock(), and the next run removes those that nobody holds.
  */
 #pragma once
 
@@ -62,6 +61,8 @@ gn_dur gn_cgroups_end_cpu(const struct gn_cgroups *c, const char *node);
 /* Return whether the kernel killed a process of the node for exceeding its memory limit. */
 bool gn_cgroups_oom_killed(const struct gn_cgroups *c, const char *node);
 
+/* ---- own_cgroups.c ---- */
+
 /* Return how many more processes the cgroups of the calling process allow it to create. */
 uint64_t gn_cgroups_own_processes(void);
 
@@ -74,3 +75,10 @@ uint64_t gn_cgroups_own_cpus(void);
 /* Return how long the CPU quotas of the calling process's cgroups have throttled them, summed over the CPUs.
  */
 gn_dur gn_cgroups_own_throttled(void);
+
+/* cgroups.c shares these readers of the cgroup file system. The caller frees the returned paths. */
+uint64_t gn_cgroup_read_number(const char *dir, const char *file, const char *key, uint64_t fallback);
+bool gn_cgroup_has_word(const char *dir, const char *file, const char *word);
+char *gn_cgroup_find_mount(const char *controller, int *ret_version);
+char *gn_cgroup_own_dir(const char *mount, const char *controller);
+gn_dur gn_cgroup_read_throttled(const char *dir, int version);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What the roles on the host share: the progress line, the log, the control socket and the test command. */
+/* Connects a run to its user, for all roles on the host: it passes the run's state to the terminal, the
+ * control socket and the test command. */
 #include <string.h>
 
 #include "live/roles/roles.h"

@@ -62,6 +62,8 @@ int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err);
 /* Record the outcome of the test command, which has ended, as the last check of run.db. */
 int gn_run_judge_test(const struct gn_run *r, struct gn_err *err);
 
+/* ---- junit.c ---- */
+
 /* Write the checks of the run, which took the time @spent, as JUnit to @path. @failure says why the run
  * failed apart from its checks, or is NULL. */
 int gn_run_save_junit(const struct gn_run *r, const char *path, gn_dur spent, const char *failure,

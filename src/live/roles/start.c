@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Conducts `gossipnet run` from the check of its prerequisites to the report of its outcome and its exit
+ * status. In between, a role executes the run on the host kernel or in a guest. */
 #include "live/roles/start.h"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The addresses by which a partition tells which nodes a packet is from and for. */
+/* Maps addresses to nodes, so that a partition can tell which nodes a packet is from and for. */
 #pragma once
 
 #include "topo/topology.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Ethernet frames in the userspace shaper. A program in a node can send any bytes, so every function here
- * accepts any content and any size. This module makes no system calls. */
+/* Inspects and rewrites Ethernet frames for the userspace shaper, which includes merging TCP segments. A
+ * program in a node can send any bytes, so every function here accepts any content and any size. This module
+ * makes no system calls. */
 #pragma once
 
 #include <linux/virtio_net.h>

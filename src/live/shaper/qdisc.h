@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * netem requests and replies. Each shaped link direction has a netem qdisc at the root of its sending
- * interface.
+ * Translates a shape into a netem request, and checks the kernel's reply against it. Each shaped link
+ * direction has a netem qdisc at the root of its sending interface.
  *
  * The kernel stores times in nanoseconds (64 bits; jitter at most 2.147 s), probabilities in units of
  * 2^-32, the rate in bytes per second and the limit in packets. Values are rounded to the nearest nonzero

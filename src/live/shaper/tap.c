@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* The ring buffer that carries a tap's records from the shaper to the process that reads them. */
 #include "live/shaper/tap.h"
 
 #include <fcntl.h>

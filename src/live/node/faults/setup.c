@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Connects the processes of a node, including those of `gossipnet exec`, to its clock and disk faults. The
+ * sandbox gets the settings and a time namespace, and each program a filter, which a monitor serves. */
 #include "live/node/faults/setup.h"
 
 #include <pthread.h>

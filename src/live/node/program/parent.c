@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The main process's side of the programs that run in nodes: shared state, start, signals and cleanup. */
+/* The process type of programs (struct gn_process_type), through which the main process controls their
+ * supervisors and looks after the nodes' directories. */
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <signal.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The part of the program supervisor that probes the port or command of the program's `ready` condition. */
+/* The part of the program supervisor that probes the port or command of the program's `ready` condition, and
+ * explains why the program is not ready. */
 #include "live/node/exchange/exchange.h"
 #include "live/node/program/supervisor.h"
 #include "util/proc.h"

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The life cycle of the program supervisor: it enters the node, then starts, samples, restarts, pauses and
- * stops the program. */
+/* The life cycle of the program supervisor: it enters the node, then starts, restarts, pauses and stops the
+ * program. */
 #include "live/node/program/supervisor.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -21,7 +20,6 @@
 #include "live/node/triggers.h"
 #include "util/proc.h"
 
-#define SAMPLE_INTERVAL	    (500 * GN_MSEC) /* interval for sampling the supervisor's own timer lateness */
 #define RESTART_DELAY	    (100 * GN_MSEC) /* delay before restarting a program that has exited */
 #define RESTART_DELAY_MAX   (60 * GN_SEC)   /* as in Docker, a container's delay doubles up to this limit, */
 #define STABLE_TIME	    (10 * GN_SEC)   /* unless its program has run for this long */
@@ -392,51 +390,6 @@ static void on_signal(void *context, const struct signalfd_siginfo *info)
 		begin(s);
 }
 
-/* ---- sampling traffic and timer lateness ---- */
-
-/* Traffic before the start of the run, such as joining the cluster, does not count. */
-void gn_supervisor_count_packets(struct gn_supervisor *s)
-{
-	GN_CLEANUP(gn_fclose_p)
-	FILE *f = gn_is_sidecar(s->t, s->job->node) ? NULL : fopen("/proc/net/dev", "re");
-	uint64_t bytes = 0, packets = 0, b, p;
-	char line[512];
-
-	while (f && fgets(line, sizeof(line), f)) {
-		if (sscanf(line, " eth%*u: %*u %*u %*u %*u %*u %*u %*u %*u %" SCNu64 " %" SCNu64, &b, &p) ==
-		    2) {
-			bytes += b;
-			packets += p;
-		}
-	}
-	struct gn_counters *c = &s->own.slice->counters;
-
-	if (s->begun.events) { /* the run, or this restart, is just beginning: set the baseline */
-		s->bytes_before = bytes - atomic_load_explicit(&c->packet_bytes_sent, memory_order_relaxed);
-		s->packets_before = packets - atomic_load_explicit(&c->packets_sent, memory_order_relaxed);
-	}
-	atomic_store_explicit(&c->packets_sent, packets - s->packets_before, memory_order_relaxed);
-	atomic_store_explicit(&c->packet_bytes_sent, bytes - s->bytes_before, memory_order_relaxed);
-}
-
-static void on_sample(struct gn_timer *timer)
-{
-	struct gn_supervisor *s = timer->context;
-	struct gn_counters *c = &s->own.slice->counters;
-	const gn_time now = gn_now();
-	const gn_dur late = now - s->sample_at;
-
-	if (!s->begun.events) { /* the run has begun */
-		atomic_fetch_add_explicit(&c->lateness[gn_lateness_bucket(late)], 1, memory_order_relaxed);
-		atomic_fetch_add_explicit(&c->timers, 1, memory_order_relaxed);
-		if (late > atomic_load_explicit(&c->lateness_max, memory_order_relaxed))
-			atomic_store_explicit(&c->lateness_max, late, memory_order_relaxed);
-		gn_supervisor_count_packets(s);
-	}
-	s->sample_at = GN_MAX(s->sample_at + SAMPLE_INTERVAL, now);
-	gn_timer_set(&s->loop, timer, s->sample_at);
-}
-
 /* ---- setup and main loop ---- */
 
 /* All signals have been blocked since the process was created. */
@@ -446,7 +399,6 @@ static int open_loop(struct gn_supervisor *s, struct gn_err *err)
 		GN_SIGSET(SIGTERM, SIGUSR1, SIGUSR2, GN_SIGNAL_FORWARD, GN_SIGNAL_RELEASE, GN_SIGNAL_CONFIRM);
 	const int r = gn_event_loop_open(&s->loop, err);
 
-	s->sample = (struct gn_timer){ .on_expire = on_sample, .context = s };
 	s->restart = (struct gn_timer){ .on_expire = on_start, .context = s };
 	s->kill_timer = (struct gn_timer){ .on_expire = on_stop_timeout, .context = s };
 	s->reaper = (struct gn_reaper){
@@ -530,8 +482,7 @@ static int supervise(struct gn_supervisor *s, struct gn_err *err)
 	atomic_store_explicit(&s->own.slice->counters.awake, 1, memory_order_release);
 	atomic_store_explicit(&s->own.slice->counters.reaped_cpu, 0, memory_order_relaxed);
 	gn_mark_probes(true);
-	s->sample_at = gn_now() + SAMPLE_INTERVAL;
-	gn_timer_set(&s->loop, &s->sample, s->sample_at);
+	gn_supervisor_start_sampling(s);
 	int r = s->program->speaks == GN_SPEAKS_MAELSTROM ? gn_maelstrom_open(s, &s->maelstrom, err) : 0;
 
 	if (r == 0)

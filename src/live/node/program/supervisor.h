@@ -100,12 +100,15 @@ const char *gn_status_text(int status, char buf[GN_STATUS_TEXT]);
  * the node is paused, in which case the caller should skip the timer's work. */
 bool gn_supervisor_defer_if_paused(struct gn_supervisor *s, struct gn_timer *timer);
 
-/* Update the counters of the packets and bytes that the node has sent since the start of the run. */
-void gn_supervisor_count_packets(struct gn_supervisor *s);
-
 /* Start the command line @words with the node's environment variables. @event is the name of the event that
  * the command publishes, or NULL. Return: the PID, or 0 on failure. */
 pid_t gn_supervisor_spawn(struct gn_supervisor *s, gn_strv words, const char *event);
+
+/* ---- sampling.c ---- */
+
+void gn_supervisor_start_sampling(struct gn_supervisor *s);
+/* Update the counters of the packets and bytes that the node has sent since the start of the run. */
+void gn_supervisor_count_packets(struct gn_supervisor *s);
 
 /* ---- progress.c ---- */
 

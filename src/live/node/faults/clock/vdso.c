@@ -2,7 +2,7 @@
 /*
  * The vDSO that tracer.c gives to the programs of a node with clock faults, on x86-64. It reads the kernel's
  * clock and adds the node's error. It is not part of the executable's code; embedded.c carries its image,
- * which must need no relocation.
+ * which must need no relocation. The image is also the launcher through which a program gets this vDSO.
  */
 #include <errno.h>
 #include <sys/syscall.h>

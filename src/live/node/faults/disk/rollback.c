@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Applies the undo log at a power loss. The data of each file is rolled back by itself. The changes of names
- * are lost from the latest backward, as in a journal, so the state is also right if the rollback has to end
- * early.
- */
+/* Reconstructs the durable state of files from the undo log: in place at a power loss, and in the shadows of
+ * mapped files. The data of each file is rolled back by itself. The changes of names are lost from the latest
+ * backward, as in a journal, so the state is also right if the rollback has to end early. */
 #include <fcntl.h>
 #include <linux/fs.h>
 
