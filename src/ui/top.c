@@ -638,7 +638,7 @@ static void type_filter(struct top *t, int key)
 	if (key == '\r' || key == '\n' || key == GN_KEY_ESCAPE)
 		t->editing_filter = false;
 	if (key == GN_KEY_ESCAPE)
-		*t->filter = '\0';
+		memset(t->filter, 0, sizeof(t->filter));
 	else if ((key == 127 || key == '\b') && n)
 		t->filter[n - 1] = '\0';
 	else if (key > ' ' && key < 127 && n + 1 < sizeof(t->filter))
