@@ -21,7 +21,7 @@ int gn_emulation_program(void *context, const char *name)
 {
 	const struct emulation *e = context;
 	uint32_t node;
-	int fd;
+	int fd = -1;
 
 	if (gn_node_find(e->t, name, &node, NULL) == 0 &&
 	    GN_FEATURES_TRY(e->o->features, open_mounts, node, &fd))

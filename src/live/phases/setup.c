@@ -25,7 +25,9 @@ int gn_emulation_on_building(void *context, const struct gn_network *net, uint32
 
 int gn_emulation_on_links(struct emulation *e, struct gn_err *err)
 {
-	return gn_network_watch(e->net, &e->loop, err) ?: GN_FEATURES_TRY(e->o->features, on_links, err);
+	const int r = gn_network_watch(e->net, &e->loop, err);
+
+	return r < 0 ? r : GN_FEATURES_TRY(e->o->features, on_links, err);
 }
 
 /* A failed dependency ends the startup. Later, the run continues without the program, and ends as failed. */
@@ -215,5 +217,7 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 		r = GN_FEATURES_TRY(o->features, on_ready, err);
 	if (r < 0)
 		GN_FEATURES_DO(o->features, explain_failure, err);
-	return GN_FEATURES_TRY(o->features, check_health, err) ?: r;
+	const int broken = GN_FEATURES_TRY(o->features, check_health, err);
+
+	return broken ?: r;
 }

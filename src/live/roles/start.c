@@ -32,8 +32,10 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 	if (gn_rstp_installed(t, &warning) < 0)
 		gn_log(GN_LOG_WARNING, "%s", warning.text);
 	gn_cgroups_remove_abandoned();
-	int r = GN_FEATURES_TRY(features, check_packages, err) ?: gn_firewall_installed(t, err);
+	int r = GN_FEATURES_TRY(features, check_packages, err);
 
+	if (r == 0)
+		r = gn_firewall_installed(t, err);
 	if (r == 0)
 		r = gn_environment_choose(t, kernel, shaper, ret, err);
 	if (r == 0)
