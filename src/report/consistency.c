@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Says whether clients read wrong data: in the summary of a run, or for a history from a file. */
+/* Prints which consistency guarantees a history keeps or violates, with witnesses. The verdicts come from
+ * run.db or, for a history from a file, directly from the checker. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The membership part of a run's summary: how quickly absences were detected, and which members were
- * falsely suspected. */
+/* The membership part of a run's summary: how well the members' beliefs followed the truth, from the join
+ * through absences and false alarms to the end of the run. */
 #include <inttypes.h>
 #include <string.h>
 

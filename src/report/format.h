@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Formats durations, sizes, rates and untrusted text for display. */
+/* Formats values for display: durations, sizes, rates and other numbers, and text, which is made printable
+ * and cut or wrapped to a width. */
 #pragma once
 
 #include <sqlite3.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Presents the grades of a run as a table, JSON or JUnit cases: which of the topology's checks (assertions
- * such as "h1 reaches h2") passed, and how many points they earned. */
+/* Collects the grades of a run and presents them as a table, JSON or JUnit cases: which of the topology's
+ * checks (assertions such as "h1 reaches h2") passed, and how many points they earned. */
 #pragma once
 
 #include <sqlite3.h>

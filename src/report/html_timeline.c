@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Selects what the HTML report shows on its time axis, such as states, traffic, outages and link delays.
- * Long tables are thinned to the sizes that gossipnet-view(7) specifies. */
+/* Writes the tables behind the timeline of the HTML report: states, resources, traffic, output, link changes,
+ * and what clients saw, from outages to anomalies. Long tables are thinned as gossipnet-view(7) specifies. */
 #include "report/html_timeline.h"
 
 #include "metrics/derive.h"

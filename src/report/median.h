@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The medians that summaries show. */
+/* Computes the median of counts, or of times that may be infinite. */
 #pragma once
 
 #include <stddef.h>

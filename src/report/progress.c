@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The one-line progress display of a run. Its parts are ordered by importance, and those that do not fit
- * the terminal are dropped from the end. */
+/* The one-line progress display of a run, study or hunt. Its parts are ordered by importance, and those that
+ * do not fit the terminal are dropped from the end. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>

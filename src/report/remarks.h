@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* One-line remarks on what happened in a run, such as a crash, disk damage or a gap. The terminal summary
- * prints them, and the headline of the HTML report repeats most of them. */
+/* Words the one-line remarks of a run's summary on its programs (images, start-up, samples, missed events)
+ * and mishaps (drops, disk damage, crashes, gaps). The headline of the HTML report repeats most of them. */
 #pragma once
 
 #include <sqlite3.h>

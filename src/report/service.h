@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The part of a run's summary that describes its clients and the states of its nodes. */
+/* The part of a run's summary that shows how the service under test fared: the impact of each fault, outages,
+ * lost writes, agreement, leaders, and the totals of each client. */
 #pragma once
 
 #include <sqlite3.h>

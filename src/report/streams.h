@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What the summary and the HTML report add for a run whose members communicated over streams. */
+/* Reports the latency and the message costs of gossip over streams, in the summary and the HTML report. */
 #pragma once
 
 #include <sqlite3.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The summary at the end of a run. It ends with the path of the HTML report, which it has written first. */
+/* Prints the summary of a run from its run.db: the verdict, the spread of events and the other results, the
+ * checks, and then the resources, traffic, setup and warnings. */
 #include <inttypes.h>
 #include <limits.h>
 #include <sqlite3.h>
@@ -11,7 +12,6 @@
 #include "report/format.h"
 #include "report/grades.h"
 #include "report/headline.h"
-#include "report/html_template.h"
 #include "report/machines.h"
 #include "report/median.h"
 #include "report/remarks.h"
@@ -20,7 +20,6 @@
 #include "report/streams.h"
 #include "store/messages.h"
 #include "store/reader.h"
-#include "util/log.h"
 
 enum { NARROWEST = 40 }; /* a narrower terminal breaks the lines itself */
 
@@ -499,37 +498,4 @@ int gn_summary_print(const char *path, FILE *f, struct gn_err *err)
 
 	gn_print_wrapped(rest, columns_of(f), f);
 	return 0;
-}
-
-/* Return: whether report.html exists afterwards. */
-static bool make_report(const struct gn_result_dir *f)
-{
-	GN_CLEANUP(gn_free_p) char *out = gn_format("%s/report.html", f->path);
-	struct gn_err report_err;
-
-	if (!access(out, F_OK)) /* restored from the cache */
-		return true;
-	const int r = gn_html_report_save(f->path, out, &report_err);
-
-	if (r)
-		gn_log(r == -ENOTSUP ? GN_LOG_DEBUG : GN_LOG_WARNING, "cannot write the HTML report: %s",
-		       report_err.text);
-	gn_result_dir_chown(f);
-	return !r;
-}
-
-int gn_result_show(const struct gn_result_dir *f, const struct gn_result_options *wanted, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", f->path);
-	const bool has_report = !wanted->no_report && make_report(f);
-
-	if (wanted->quiet)
-		return 0;
-	const int r = gn_summary_print(db, stdout, err);
-
-	if (!r && has_report)
-		printf("report: %s/report.html\n", f->shown);
-	if (!r)
-		printf("result: %s/run.db\n", f->shown);
-	return r;
 }

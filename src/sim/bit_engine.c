@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Fast engine for large round-based runs of push, pull and push-pull with a single event, no loss or
- * duplication, and only the coverage curve recorded. A member then reduces to one bit and a datagram to its
- * size (see gn_calls_are_plain()), so the protocol code is not run. The result equals that of round_engine.c
- * exactly, including the step count; tests/unit/sim/sim_test.c checks this.
- */
+/* Fast, multithreaded engine for large round-based runs of push, pull and push-pull with a single event, no
+ * loss or duplication, and only the coverage curve recorded. A member then reduces to one bit and a datagram
+ * to its size (see gn_calls_are_plain()), so the protocol code is not run. The result equals that of
+ * round_engine.c exactly, including the step count; tests/unit/sim/sim_test.c checks this. */
 #include <endian.h>
 #include <pthread.h>
 #include <stdatomic.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Evaluates the checks `eventually` at the end of a simulation. */
+/* Judges and grades the checks at the end of a simulation, which can evaluate only `eventually`. */
 #include "sim/faults.h"
 #include "store/membership/final_state.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Coverage curves (informed members over time): selects the arrivals to keep as points, and interpolates
- * between the points. */
+/* Keeps the coverage curves of a simulation (informed members over time): records selected arrivals as points
+ * and forgotten events as losses, and interpolates between the points. */
 #include "sim/simulation.h"
 
 enum { EDGE = 256, SPREAD = 1000 }; /* points kept at each end; approximate number in between */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Fault injection in a simulation: applies the topology's schedule entries to the network and the members.
- * Only a topology with such entries uses this module, and it always runs on event_engine.c. Internal to
- * src/sim.
+ * It logs their effects, and tracks which members run and which events these still know. Only a topology with
+ * such entries uses this module, and it always runs on event_engine.c. Internal to src/sim.
  *
  * With `clock: rounds`, an entry takes effect at the start of the first round at or after its time.
  */

@@ -20,6 +20,8 @@
  * each fragment then travels as a packet of its own. A router fragments an oversized fragment further, but
  * answers an oversized whole datagram, which has the DF flag, with an ICMP error. A switch drops both.
  *
+ * TCP segments cross the same links in trains, which split where their packets have different fates.
+ *
  * A host or router with the key `drop` discards the packets to the gossip port that reach it.
  *
  * A packet advances from one queue to the next in a single step, because links that only delay, lose and

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The host's side of the protocol interface, common to all simulation engines: starts the members, publishes
- * events, and checks and records what the protocol outputs. */
+ * events, checks and records what the protocol outputs, and decides what an ideal network loses of it. */
 #include "sim/faults.h"
 
 static void write_event_action(struct gn_simulation *s, uint32_t event, gn_time t, const char *what,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The life cycle of a simulation, common to all engines: memory layout, engine selection, progress and the
- * result. */
+/* The life cycle of a simulation, common to all engines: its memory and CPUs, the choice of the engine,
+ * progress reports, and the result. */
 #include "sim/simulation.h"
 
 #include <sched.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The members' tables of streams, and what the protocol and the faults do to them. */
+/* Connects the members to their simulated TCP connections: opens one for each stream, carries the protocol's
+ * messages into and out of it, and closes, resumes or resets it when a fault hits a member. */
 #include <linux/if_ether.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The receiving end of a simulated TCP connection, and the window that it announces. */
+/* The receiving end of a simulated TCP connection: its window, reassembly, acknowledgments and delivery. */
 #include <string.h>
 
 #include "sim/tcp.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Records the totals and the members' counters at the end of a simulation. */
+/* Records the end of a simulation: its totals, its unreached faults, and the members' counters. */
 #include "sim/faults.h"
 #include "sim/streams.h"
 

@@ -10,7 +10,6 @@
 
 #include "store/reader.h"
 #include "store/tree.h"
-#include "topo/load/load.h"
 #include "util/log.h"
 #include "util/save.h"
 #include "util/spawn.h"
@@ -339,7 +338,7 @@ void gn_result_dir_done(struct gn_result_dir *f)
 	*f = (struct gn_result_dir){ .log_fd = -1 };
 }
 
-/* ---- the results of other processes ---- */
+/* ---- ending the result of a killed process ---- */
 
 enum { BUSY_MS = 3000 };
 
@@ -386,16 +385,4 @@ int gn_result_abandon(const char *path, const char *kind, const char *reason, st
 		gn_result_dir_keep_logs(&dir, reason);
 	gn_result_dir_chown(&dir);
 	return r < 0 ? gn_wrap(err, r, "cannot record the failure in %s", file) : 0;
-}
-
-int gn_result_topology(const char *dir, struct gn_topology **ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/topology.yaml", dir);
-	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
-	const struct gn_load_options o = { .file = file, .live = true };
-	int r = gn_topology_load(&o, ret, &errors);
-
-	if (r == -EINVAL && errors.n)
-		return gn_fail(err, -EIO, "%s", errors.lines[0]);
-	return r ? gn_fail(err, r, "cannot load the topology in %s: %s", dir, strerror(-r)) : 0;
 }

@@ -89,9 +89,6 @@ void gn_result_dir_done(struct gn_result_dir *f);
  * counts as not started. */
 int gn_result_abandon(const char *path, const char *kind, const char *reason, struct gn_err *err);
 
-/* Load the topology of the live run whose result directory is @dir. */
-int gn_result_topology(const char *dir, struct gn_topology **ret, struct gn_err *err);
-
 /* ---- lookup.c ---- */
 
 /**

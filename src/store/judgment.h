@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The outcome of a check with its reason, and its row in the table `grade`. */
+/* Builds the judgment of a check (its outcome and reason), and converts it to and from its stored form. */
 #pragma once
 
 #include "store/reader.h"

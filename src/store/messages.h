@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The totals of the stream messages of a run. */
+/* Reads and adds up the counts of a run's stream messages, by kind. */
 #pragma once
 
 #include <sqlite3.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Records the actions of a live run or a simulation that did nothing, in the tables `no_effect` and `gap`. */
+/* Detects the actions of a live run or a simulation that did nothing, such as a cut that dropped no packet,
+ * and records them in the tables `no_effect` and `gap`. */
 #pragma once
 
 #include "link/pair_rules.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The node data of a result: the nodes' private directories and containers, and the volumes. The output of
- * programs and drivers is no part of it. */
+/* Measures and removes the node data of a result: the nodes' private directories and containers, and the
+ * volumes. The output of programs and drivers is no part of it. */
 #pragma once
 
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the basic facts of a run from its run.db, such as its meta values, its end and its counters. */
+/* Reads the basic facts of a run from run.db: meta values, end time, counters and the spread of events. */
 #include <math.h>
 
 #include "store/reader.h"

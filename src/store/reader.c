@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Opens a result database for reading, even if it is untrusted, still being written, or left by a killed
- * run. */
+/* Opens the files of a result for reading: its topology and its database. The database may be untrusted,
+ * still being written, or left by a killed run. */
 #include "store/reader.h"
 
 #include <ctype.h>
@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "store/schema.h"
+#include "topo/load/load.h"
 
 /* Convert a path to an SQLite URI, escaping characters such as "?", "#" and "%". */
 static char *uri_of(const char *path, const char *parameters)
@@ -123,4 +124,16 @@ int gn_result_open(const char *directory, sqlite3 **ret, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", directory);
 
 	return gn_run_open(path, ret, err);
+}
+
+int gn_result_topology(const char *dir, struct gn_topology **ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/topology.yaml", dir);
+	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { 0 };
+	const struct gn_load_options o = { .file = file, .live = true };
+	int r = gn_topology_load(&o, ret, &errors);
+
+	if (r == -EINVAL && errors.n)
+		return gn_fail(err, -EIO, "%s", errors.lines[0]);
+	return r ? gn_fail(err, r, "cannot load the topology in %s: %s", dir, strerror(-r)) : 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Access to gossipnet's SQLite databases: opening them, executing statements, and the common queries of a
- * run's run.db. */
+/* Access to results and their SQLite databases: opening them, executing statements, and the common queries of
+ * a run's run.db. */
 #pragma once
 
 #include <sqlite3.h>
@@ -21,6 +21,10 @@ int gn_run_open(const char *path, sqlite3 **ret, struct gn_err *err);
 
 /* Like gn_run_open(), for the run.db in the result directory @directory. */
 int gn_result_open(const char *directory, sqlite3 **ret, struct gn_err *err);
+
+struct gn_topology;
+/* Load the topology of the live run whose result directory is @dir. */
+int gn_result_topology(const char *dir, struct gn_topology **ret, struct gn_err *err);
 
 /* Open any gossipnet database, such as study.db, for reading. Its schema version must be at most @newest.
  * Unlike gn_run_open(), this does not substitute empty tables for missing ones. */

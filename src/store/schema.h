@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates the tables, views and indexes of run.db. The tables themselves are defined in tables.h. */
+/* Turns the table definitions of tables.h into the SQL that creates and fills run.db, with its views and
+ * indexes. It also checks that SQLite supports this schema, and completes the schema of older results. */
 #pragma once
 
 #include <sqlite3.h>

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "live/shaper/in_flight.h"
-#include "store/directory.h"
+#include "store/reader.h"
 #include "topo/load/load.h"
 #include "util/log.h"
 #include "util/loop.h"

@@ -10,6 +10,7 @@
 #include "live/roles/start.h"
 #include "live/uml/guest_init.h"
 #include "live/uml/vm.h"
+#include "store/reader.h"
 #include "topo/load/load.h"
 #include "util/log.h"
 

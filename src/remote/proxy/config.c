@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the configuration file of the proxy. */
+/* Reads and validates the proxy's configuration: its broker, and the machines that it is to serve. */
 #include "remote/proxy/proxy.h"
 
 #include <ctype.h>
@@ -134,6 +134,11 @@ static void read_broker(struct gn_yaml_reader *r, const struct raw_amqp *a, stru
 }
 
 /* ---- machines ---- */
+
+const char *gn_rpc_machine_error(const char *name)
+{
+	return strchr(name, '.') ? "must not contain a dot" : gn_name_error(name);
+}
 
 /* Some configurations name the public key, which ssh can use only with an agent. Prefer the private key
  * next to it. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes the proxy's RPC methods. Each method turns validated arguments into a shell script or a
- * scheduler call, and the outcome into the JSON result that clients of mproxy expect. A dummy machine only
+/* Defines and executes the proxy's RPC methods. Each method turns validated arguments into a shell script or
+ * a scheduler call, and the outcome into the JSON result that clients of mproxy expect. A dummy machine only
  * pretends. */
 #include "remote/proxy/methods.h"
 
@@ -11,42 +11,6 @@
 #include "config/keys.h"
 #include "util/base64.h"
 #include "util/save.h"
-#include "util/utf8.h"
-
-json_t *gn_bytes_as_base64(const char *bytes, size_t n)
-{
-	GN_CLEANUP(gn_free_p) char *text = malloc(n / 3 * 4 + 4);
-	size_t length = 0;
-
-	if (!text)
-		return NULL;
-	for (size_t i = 0; i < n; i += 3) {
-		uint32_t group = 0;
-
-		for (size_t k = 0; k < 3; k++)
-			group = group << 8 | (i + k < n ? (unsigned char)bytes[i + k] : 0);
-		for (size_t k = 0; k < 4; k++)
-			text[length++] = i + k <= n ? gn_base64_digits[group >> (18 - 6 * k) & 63] : '=';
-	}
-	return json_stringn_nocheck(length ? text : "", length);
-}
-
-json_t *gn_bytes_as_text(const char *bytes, size_t n)
-{
-	GN_CLEANUP(gn_free_p) char *text = malloc(3 * n + 1);
-	size_t length = 0;
-
-	if (!text)
-		return NULL;
-	for (size_t i = 0; i < n;) {
-		uint32_t c = 0xfffd;
-		const size_t taken = gn_utf8_read((const unsigned char *)bytes + i, n - i, &c);
-
-		length += gn_utf8_write(c, text + length);
-		i += taken ? taken : 1;
-	}
-	return json_stringn(length ? text : "", length);
-}
 
 /* ---- results ---- */
 
@@ -661,9 +625,4 @@ const struct gn_rpc_method *gn_rpc_method_find(const char *name, struct gn_err *
 	}
 	gn_fail(err, -EINVAL, "unknown method \"%.64s\"; the methods are %s", name, all.text);
 	return NULL;
-}
-
-const char *gn_rpc_machine_error(const char *name)
-{
-	return strchr(name, '.') ? "must not contain a dot" : gn_name_error(name);
 }

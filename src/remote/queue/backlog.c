@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Estimates how long a new job would wait in its queue, from the durations of recent jobs. */
+/* Reads the backlog of a job queue, and estimates a new job's wait from the durations of recent jobs. */
 #include "remote/queue/messages.h"
 
 #define DURATION_MAX 1e18

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The plot of the cumulative distribution of the arrival latency. */
+/* Plots the cumulative distribution of the arrival latency, which is the default for a run with streams. */
 #include "report/format.h"
 #include "report/plot/plot.h"
 #include "store/latency.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The curves and the plot that compare two runs, or two sets of runs. */
+/* Plots two runs, or two sets of runs, against each other. Each side is first reduced to the median and the
+ * band of its coverage or detection curves. */
 #pragma once
 
 #include "util/err.h"

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Renders a plot with gnuplot. gnuplot writes to a memory file, so that only a complete plot reaches the
- * destination. Untrusted text is encoded by write_string(), and gnuplot's enhanced text mode is off, so
- * that no character has a special meaning.
- */
+/* Drives gnuplot for all plots: begins a script in the common style, quotes its text, and renders it to a
+ * file or the terminal. gnuplot writes to a memory file, so that only a complete plot reaches the
+ * destination. Untrusted text is encoded by write_string(), and gnuplot's enhanced text mode is off, so that
+ * no character has a special meaning. */
 #include "report/plot/plot.h"
 
 #include <stdarg.h>
