@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates or resumes a study's database, study.db, and adds runs to it. There is only one writer. */
+/* Keeps the plan and the finished runs of a study in study.db: creates the file, or resumes it if it holds
+ * the same study, adds runs, and tells which runs it has and how they were made. There is only one writer. */
 #pragma once
 
 #include "study/outcome.h"

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Confidence intervals for the mean of a sample of runs, and for the difference or ratio of two samples.
- * They are nominally 95 % intervals; with only five runs, they still contain the true value at least 90 %
- * of the time.
- */
+/* Quantifies the uncertainty of a sample's mean, and of the difference or ratio of two samples, by confidence
+ * intervals and by p-values that can be adjusted for multiple comparisons. The intervals are nominally 95 %
+ * intervals; with only five runs, they still contain the true value at least 90 % of the time. */
 #pragma once
 
 #include "study/statistics.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Basic statistics for studies: means, weighted linear regression, the chi-squared distribution and the
- * Kolmogorov-Smirnov test. Confidence intervals are in interval.h. */
+/* Basic statistics for studies: medians and means, weighted linear regression, the chi-squared distribution
+ * and the Kolmogorov-Smirnov test. Confidence intervals are in interval.h. */
 #pragma once
 
 #include <stddef.h>

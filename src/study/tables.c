@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "study/tables.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define STRING(x) #x
@@ -59,4 +58,12 @@ char *gn_study_unquote(char *value)
 	}
 	*end = '\0';
 	return value;
+}
+
+struct gn_value gn_rounded(double x)
+{
+	char text[32];
+
+	snprintf(text, sizeof(text), "%.9g", x);
+	return (struct gn_value){ .type = GN_VALUE_REAL, .real = strtod(text, NULL) };
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The SQL schema of the tables in study.db that hold a study's plan and runs. See gossipnet-study(5). */
+/* The format of study.db: the tables that hold a study's plan and runs, and the form in which settings and
+ * computed numbers are stored. See gossipnet-study(5). */
 #pragma once
+
+#include "store/reader.h"
 
 #define GN_STUDY_SCHEMA_VERSION 2
 
@@ -26,3 +29,6 @@ extern const int gn_study_quantiles[GN_STUDY_N_QUANTILES]; /* the quantiles in p
 /* Remove the YAML quotes from @value, a value in the table `setting`, in place. Line breaks stay escaped,
  * except that the final ones are removed. Return: @value, which may be NULL. */
 char *gn_study_unquote(char *value);
+
+/* Round @x to nine digits, so that study.db does not depend on the math library. NAN is stored as NULL. */
+struct gn_value gn_rounded(double x);

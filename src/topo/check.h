@@ -64,5 +64,8 @@ bool gn_eventual_applies(const struct gn_topology *t, enum gn_eventual e);
 /* Return whether the topology has a check of the property @e. */
 bool gn_checks_eventually(const struct gn_topology *t, enum gn_eventual e);
 
+/* Return the one model that @what asks for, or NULL. */
+const struct gn_consistency_model *gn_prerequisite_model(enum gn_prerequisite what);
+
 /* Return whether the topology has @what. A client or state must be called @name, unless that is NULL. */
 bool gn_topology_has(const struct gn_topology *t, enum gn_prerequisite what, const char *name);

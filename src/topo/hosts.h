@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The host names and aliases of nodes, and the hosts(5) files that list them. */
+/* Maps the host names, domains and aliases of nodes to the nodes and their addresses, both for lookups by
+ * gossipnet and as the hosts(5) and resolv.conf(5) lines that the nodes use. */
 #pragma once
 
 #include "topo/ethernet.h"

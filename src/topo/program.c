@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Looks up the planned settings of a node's program. */
+/* Answers questions about the plan of a node's program: which health statuses it can have, which of its
+ * conditions other programs wait for, and which variables it defines. */
 #include <string.h>
 
 #include "topo/topology.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Looks up the values of a node's sysctls. */
+/* Interprets a node's sysctls: their values as text or numbers, and whether the simulator honors them. */
 #include <ctype.h>
 #include <string.h>
 

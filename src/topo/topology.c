@@ -1,19 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The lookups of topology.h that are not inline. */
+/* Resolves names in a topology: that of a node to its ID, and those of two hosts or groups to the entries of
+ * the matrix between them. */
 #include "topo/names.h"
 #include "topo/topology.h"
-
-static void no_memory(const struct gn_cluster *cluster GN_UNUSED, struct gn_sizes *ret)
-{
-	*ret = (struct gn_sizes){ 0 };
-}
-
-const struct gn_protocol gn_programs_protocol = {
-	.abi = GN_PROTOCOL_ABI,
-	.name = "programs",
-	.help = "the nodes' own programs spread the events",
-	.sizes = no_memory,
-};
 
 uint32_t gn_topology_find(const struct gn_topology *t, const char *name)
 {

@@ -31,7 +31,7 @@ AREAS = {
                 "tests/net/schedule.sh tests/net/cuts.sh tests/net/power-loss.sh tests/net/crashes.sh",
                 "tests/net/schedule-netem.sh",
                 "tests/net/selectors.sh tests/net/change.sh tests/net/lifecycle.sh tests/net/outages.sh"]),
-    "gate": ("study/compare/changes study/compare/ratios study/compare/costs",
+    "gate": ("study/compare/changes study/compare/ratios study/compare/costs study/compare/limits",
              ["build/plain/tests/unit/study/compare/costs_test",
               "tests/cli/worse-than-service.py tests/cli/worse-than.sh tests/cli/compare.sh"]),
 }

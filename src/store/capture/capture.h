@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Writes a packet capture to a pcapng file, and its rows to run.db. Each packet appears once, as it was sent,
- * with a note on whether it arrived or was lost. A timestamp is the run's start time, in whole seconds, plus
- * the time since the start. The fractional part of a timestamp therefore equals that of the corresponding
- * time in run.db.
- */
+/* Records the packets that pass the filter and the limit of a capture: their bytes in a pcapng file, and
+ * their summaries and counts in run.db. Each packet appears once, as it was sent, with a note on whether it
+ * arrived or was lost. A timestamp is the run's start time, in whole seconds, plus the time since the start.
+ * The fractional part of a timestamp therefore equals that of the corresponding time in run.db. */
 #pragma once
 
 #include "store/capture/packet_text.h"

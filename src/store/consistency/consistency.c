@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Records the anomalies and lost writes of a run, each with the fault that caused it. The checkers find
- * them, and evidence.h judges the guarantees. The outcome is stored, so checks, the summary and hunts
- * agree. */
+/* Attributes the anomalies and lost writes of a run to the faults that caused them, and records them with
+ * each fault's impact on the reads. The checkers find the anomalies, and evidence.h judges the guarantees.
+ * The outcome is stored, so checks, the summary and hunts agree. */
 #include "store/schema.h"
 #include "store/consistency/evidence.h"
 #include "store/consistency/suspects.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Decides whether a history is evidence enough for each guarantee, since the checkers know nothing of faults.
+ * Records for each guarantee whether a checked history violates it, is evidence enough that it holds, or
+ * leaves it unjudged. The checkers cannot decide that, since they know nothing of faults.
  *
  * Missing evidence prevents a pass, but does not hide a violation: load and clock errors only widen the
  * intervals of operations, and a missing record only removes constraints. Only a history that points to an

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Compares the beliefs of members with the ground truth. One byte per pair of members holds the belief of one
- * about the other. Running counts of these beliefs, by subject and across the partition, make the cost of a
- * change independent of the cluster size.
- */
+/* Compares the beliefs of members with the ground truth, to measure detections, false alarms and disputes.
+ * One byte per pair of members holds the belief of one about the other. Running counts of these beliefs, by
+ * subject and across the partition, make the cost of a change independent of the cluster size. */
 #include <string.h>
 
 #include "store/membership/beliefs.h"

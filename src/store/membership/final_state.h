@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Judges the checks `eventually` that concern the gossip members; gossipnet-checks(5) has the definitions. A
- * simulation and a live run both call this module at their end, while they still know the state of each
- * member, so the outcome does not depend on how much the run logs.
- */
+/* Judges the checks `eventually` that concern the gossip members, and keeps the judgments in run.db for later
+ * grading; gossipnet-checks(5) has the definitions. A simulation and a live run both call this module at
+ * their end, while they still know the state of each member, so the outcome does not depend on how much the
+ * run logs. */
 #pragma once
 
 #include "store/judgment.h"

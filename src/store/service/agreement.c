@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Measures how long the nodes took to agree after each fault; gossipnet-results(5) has the definition.
+ * Judges whether the nodes agree on a state: how soon they did after each fault, and whether they do at the
+ * end of the run. gossipnet-results(5) has the definitions.
  *
  * One sweep over the run finds the episodes in which the nodes are not known to agree. The start and the end
  * of each fault are then charged with the episodes up to the next such moment.

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The faults of a run, read into memory: where they acted, whom they separated, and which of them are related
- * to a client or a state. An analysis sees only the related faults, so the others cannot change its result.
- * They are selected from the recorded traffic, so no rule needs an exception for an idle host.
- */
+/* Tells an analysis which recorded faults a client or a state was exposed to: when and where they acted, whom
+ * they separated, and whether they overlapped or came after any write. An analysis sees only the related
+ * faults, so the others cannot change its result. They are selected from the recorded traffic, so no rule
+ * needs an exception for an idle host. */
 #pragma once
 
 #include "store/service/requests.h"

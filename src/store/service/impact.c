@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Attributes the outages and errors of each client to the faults, and fills the tables client_total, outage,
- * candidate and impact. A run records only requests, states and faults. Outages are derived from those rows
- * here alone, so the summary, the report, checks and studies cannot disagree, and a killed run can still be
- * analyzed.
- */
+/* Records the outages, errors and latencies of each client, in total and by the fault that caused them, in
+ * the tables client_total, outage, candidate and impact. A run records only requests, states and faults.
+ * Outages are derived from those rows here alone, so the summary, the report, checks and studies cannot
+ * disagree, and a killed run can still be analyzed. */
 #include <math.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The history of one named state in all nodes that have it, as read from run.db. agreement.c and leadership.c
- * analyze it. Times are in ns since the start of the run. */
+/* Reads the history of each named state in all nodes that have it from run.db, and hands it to the analyses,
+ * such as those of agreement.c and leadership.c. Times are in ns since the start of the run. */
 #pragma once
 
 #include "store/judgment.h"

@@ -4,7 +4,6 @@
 #include <math.h>
 
 #include "store/reader.h"
-#include "study/analysis/estimates.h"
 #include "study/statistics.h"
 #include "study/tables.h"
 

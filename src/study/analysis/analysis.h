@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Directs the analysis of a study: has growth.h, agreement.h and estimates.h fill the analysis tables of
- * study.db, and reports.h present them. */
+/* Directs the analysis of a study, at its end or later from its directory: creates the analysis tables of
+ * study.db, has growth.h, agreement.h and estimates.h fill them, and has reports.h present them. */
 #pragma once
 
 #include <sqlite3.h>

@@ -6,6 +6,7 @@
 #include "study/analysis/grid.h"
 #include "study/analysis/metrics.h"
 #include "study/interval.h"
+#include "study/tables.h"
 
 const char gn_estimate_tables[] =
 	"DROP TABLE IF EXISTS estimate; DROP TABLE IF EXISTS difference;"
@@ -16,14 +17,6 @@ const char gn_estimate_tables[] =
 	"CREATE TABLE difference(point INTEGER NOT NULL, other INTEGER NOT NULL, quantity TEXT NOT NULL,"
 	"  difference REAL, low REAL, high REAL, p REAL, p_holm REAL, verdict TEXT NOT NULL,"
 	"  PRIMARY KEY(point, other, quantity)) WITHOUT ROWID;";
-
-struct gn_value gn_rounded(double x)
-{
-	char text[32];
-
-	snprintf(text, sizeof(text), "%.9g", x);
-	return (struct gn_value){ .type = GN_VALUE_REAL, .real = strtod(text, NULL) };
-}
 
 /* ---- reading ---- */
 

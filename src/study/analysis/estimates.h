@@ -15,6 +15,3 @@ enum { GN_COMPARED_POINTS = 500, GN_COMPARED_PAIRS = 5000 };
 /* Fill two tables of study.db from the study's runs: `estimate`, with the mean of each metric per
  * parameter combination, and `difference`, with the pairwise comparisons. */
 int gn_study_estimate(sqlite3 *db, struct gn_err *err);
-
-/* Round @x to nine digits, so that study.db does not depend on the math library. NAN is stored as NULL. */
-struct gn_value gn_rounded(double x);

@@ -353,11 +353,3 @@ int gn_study_estimates_report(const struct gn_analyzed_study *s, FILE *f, struct
 
 	return r ? r : pairs(&p);
 }
-
-void gn_study_report_text(FILE *f, const char *text)
-{
-	GN_CLEANUP(gn_free_p) char *line = gn_printable(text, 200);
-
-	for (const char *c = line; *c; c++)
-		fprintf(f, strchr("\\`*_{}[]()<>#+!|~&", *c) ? "\\%c" : "%c", *c);
-}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The parameter grid of a study as loaded from study.db: its parameter combinations, called points, and
- * the settings that distinguish them. */
+/* The parameter grid of a study as loaded from study.db: its parameter combinations, called points, the
+ * settings that distinguish them, and which pairs of points are neighbors and therefore compared. */
 #pragma once
 
 #include <sqlite3.h>

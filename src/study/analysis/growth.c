@@ -4,7 +4,6 @@
 #include <math.h>
 
 #include "store/reader.h"
-#include "study/analysis/estimates.h"
 #include "study/analysis/verdict.h"
 #include "study/plan.h"
 #include "study/statistics.h"

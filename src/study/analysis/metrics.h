@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Describes the metrics that a study measures per run: the dissemination times in the table `result` of
- * study.db, and the named values in the table `metric`. In the analysis tables, a metric is called a
- * "quantity".
- */
+/* Lists the metrics that a study has measured per run, with their titles and groups in the reports: the
+ * dissemination times in the table `result` of study.db, and the named values in the table `metric`. In the
+ * analysis tables, a metric is called a "quantity". */
 #pragma once
 
 #include "metrics/metrics.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes report.md, the human-readable report of a study, and its conclusions for the terminal, from the
- * tables in study.db. */
+/* Presents the analysis tables of study.db as text: in full as the Markdown of report.md, and abridged to the
+ * verdicts for the terminal. */
 #include <string.h>
 
 #include "report/format.h"
@@ -9,6 +9,14 @@
 #include "study/analysis/verdict.h"
 #include "study/statistics.h"
 #include "study/tables.h"
+
+void gn_study_report_text(FILE *f, const char *text)
+{
+	GN_CLEANUP(gn_free_p) char *line = gn_printable(text, 200);
+
+	for (const char *c = line; *c; c++)
+		fprintf(f, strchr("\\`*_{}[]()<>#+!|~&", *c) ? "\\%c" : "%c", *c);
+}
 
 /* ---- the builds that made the runs ---- */
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Decides which growth law (log N, sqrt(log N) or log log N) describes how dissemination time grows with
- * the cluster size N, and states the verdict as a sentence.
+ * Decides which growth law (log N, sqrt(log N) or log log N) describes how dissemination time grows with the
+ * cluster size N, and states the verdict as a sentence. An undecided verdict comes with an estimate of how
+ * many more runs the same rules would need.
  *
  * The decision uses a Box-Cox curve (fit.h), whose exponent lambda is 1, 1/2 and 0 for the three laws. A
  * law is refuted if two conditions hold: the confidence interval of the fitted lambda excludes the law,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Tests whether two results, or two sets of results, differ significantly. Each metric is compared with
- * the two-sample Kolmogorov-Smirnov test. */
+/* Tests whether two results, or two sets of results, differ significantly. Each metric is compared with the
+ * two-sample Kolmogorov-Smirnov test, and times only as far as both sides observed them. */
 #pragma once
 
 #include "metrics/totals.h"
@@ -60,6 +60,16 @@ struct gn_compared_side {
 	size_t left_out[GN_METRICS]; /* events dropped because they were observed too briefly */
 	struct gn_compared_values values[GN_METRICS];
 };
+
+/* List the databases of the runs that @s->given stands for. Return: 0 or -Exxx. */
+int gn_compared_side_find(struct gn_compared_side *s, struct gn_err *err);
+
+/* Read those runs. The caller releases @s even after a failure. Return: 0 or -Exxx. */
+int gn_compared_side_load(struct gn_compared_side *s, struct gn_err *err);
+void gn_compared_side_done(struct gn_compared_side *s);
+
+/* Append @x, unless it is NAN. */
+void gn_compared_values_add(struct gn_compared_values *values, double x);
 
 /* Return the client or state @name of the side @s, or NULL. */
 struct gn_compared_subject *gn_compared_subject(const struct gn_compared_side *s, const char *name);

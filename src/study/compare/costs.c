@@ -11,87 +11,6 @@
 #define MARGIN 0.1
 #define EXACT  1e-9 /* an exact hit is within the limit */
 
-/* ---- limits ---- */
-
-/* Convert a percentage such as "10%" to the ratio 1.1. Return 0 if the text is invalid. */
-static double read_limit(const char *text, size_t n)
-{
-	char *end;
-	const double percent = strtod(text, &end);
-
-	return end == text || end != text + n - 1 || *end != '%' || !(percent >= 0) || !isfinite(percent)
-		       ? 0
-		       : 1 + percent / 100;
-}
-
-static double *find_limit(struct gn_cost_limits *l, const char *name, size_t n)
-{
-	for (size_t i = 0; i < GN_METRICS; i++)
-		if (gn_metrics[i].uses & GN_FOR_GATE && strlen(gn_metrics[i].option) == n &&
-		    !strncasecmp(gn_metrics[i].option, name, n))
-			return &l->of[i];
-	return NULL;
-}
-
-int gn_cost_limits_add(struct gn_cost_limits *l, const char *text, struct gn_err *err)
-{
-	for (const char *item = text, *end; item; item = *end ? end + 1 : NULL) {
-		end = item + strcspn(item, ",");
-		const char *equals = memchr(item, '=', (size_t)(end - item));
-		const char *percent = equals ? equals + 1 : item;
-		double *place = equals ? find_limit(l, item, (size_t)(equals - item)) : &l->all;
-		const double limit = percent < end ? read_limit(percent, (size_t)(end - percent)) : 0;
-
-		if (!place || !limit)
-			return gn_fail(
-				err, -EINVAL,
-				"--worse-than %s: expected a percentage such as 10%%, or a list "
-				"such as t50=10%%,t99=10%%,t100=10%%,datagrams=10%%,bytes=10%%,"
-				"duplicates=10%%,coverage=10%%,detected=10%%; the metrics of a service are outage, downtime, "
-				"errors, p50, p99, agreement, lost, elections, crashes and checks; for those of a workload, see gossipnet-consistency(7)",
-				text);
-		*place = limit;
-	}
-	return 0;
-}
-
-/* Return the first metric that has the same name as @cost, under which their limit is stored. */
-static size_t namesake(size_t cost)
-{
-	size_t i = 0;
-
-	while (!(gn_metrics[i].uses & GN_FOR_GATE) || strcmp(gn_metrics[i].option, gn_metrics[cost].option))
-		i++;
-	return i;
-}
-
-double gn_cost_limit(const struct gn_cost_limits *l, enum gn_metric_id cost)
-{
-	const size_t first = namesake(cost);
-	double limit = l->of[first] ? l->of[first] : l->all;
-
-	/* A run that crashed has no other metric, so no choice of metrics may hide it. */
-	if (cost == GN_METRIC_CRASHES && !l->of[cost])
-		return gn_cost_limits_given(l);
-	if (limit || first != GN_METRIC_COVERAGE)
-		return limit;
-	/* Times say nothing about events that were never published or delivered, so the strictest limit
-	 * on a time also applies to the coverage. */
-	for (size_t i = 0; i < GN_METRICS; i++)
-		if (gn_metrics[i].source == GN_FROM_EVENTS && l->of[i] && (!limit || l->of[i] < limit))
-			limit = l->of[i];
-	return limit;
-}
-
-bool gn_cost_limits_given(const struct gn_cost_limits *l)
-{
-	bool given = l->all != 0;
-
-	for (size_t i = 0; i < GN_METRICS; i++)
-		given |= l->of[i] != 0;
-	return given;
-}
-
 /* ---- the verdict ---- */
 
 /* Test whether the runs exclude a regression. Equal samples do, however much their runs vary. */
@@ -132,6 +51,8 @@ enum gn_cost_verdict gn_cost_verdict(const struct gn_cost_change *c, const struc
 		return GN_COST_UNREACHED;
 	return !is_open(c, limit) && excludes_regression(c, limit) ? GN_COST_WITHIN : GN_COST_UNJUDGED;
 }
+
+/* ---- stating the verdicts ---- */
 
 /* Format a ratio as a relative change, such as "+12 %". */
 static const char *change(char out[GN_NUMBER_MAX], double ratio)
@@ -273,9 +194,9 @@ static void list_worse(const struct gn_cost_changes *changes, const struct gn_co
 
 		if (!c || gn_cost_verdict(c, l) != GN_COST_WORSE)
 			continue;
-		if (namesake(c->cost) == c->cost || !named[namesake(c->cost)])
+		if (gn_cost_namesake(c->cost) == c->cost || !named[gn_cost_namesake(c->cost)])
 			add_worse(worse, c);
-		named[namesake(c->cost)] = true;
+		named[gn_cost_namesake(c->cost)] = true;
 	}
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The regression check behind `gossipnet compare --worse-than`: it tests whether the runs of result B are
- * worse than those of result A.
+ * worse than those of result A, and states the verdict on each metric in a table.
  *
  * Each run gives one value per metric, and per client or state. B is worse if the estimated ratio B/A exceeds
  * the user's limit and the ratio's confidence interval lies entirely above 1. B passes only if the runs
@@ -82,6 +82,9 @@ int gn_cost_changes(const struct gn_compared_side sides[2], struct gn_cost_chang
 struct gn_cost_limits {
 	double all, of[GN_METRICS];
 };
+
+/* Return the first metric that has the same name as @cost, under which their limit is stored. */
+size_t gn_cost_namesake(size_t cost);
 
 /* Parse a --worse-than argument into @l: a default limit such as "10%", or a list such as
  * "t99=10%,bytes=5%". Return: 0 or -EINVAL. */

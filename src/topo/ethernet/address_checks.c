@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks that the addresses of each interface are consistent with those of its neighbors. */
+/* Checks that the addresses of each interface are usable: that its subnet and MAC address suit its neighbors,
+ * that its tunnel has valid endpoints, and that its MTU allows IPv6. */
 #include <string.h>
 
 #include "topo/ethernet/planning.h"

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Assigns the addresses that the topology file omits. An interface gets the lowest free address of each
- * family that its segment uses. A segment without addresses gets a new subnet from 10.0.0.0/8 and fd00::/16.
- */
+/* Assigns the IP and MAC addresses that the topology file omits. An interface gets the lowest free address of
+ * each family that its segment uses. A segment without addresses gets a new subnet from 10.0.0.0/8 and
+ * fd00::/16. */
 #include <linux/if_ether.h>
 
 #include "topo/ethernet/planning.h"

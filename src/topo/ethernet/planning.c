@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs the steps that plan an Ethernet network. The broadcast domains are computed before the run, because
- * missing addresses and routes, the need for STP and most configuration errors follow from them. */
+/* Turns the plan for `lan: direct` into that of an Ethernet network: sets up the nodes, runs the planning
+ * steps, checks the network's size, and discards what no longer applies. The broadcast domains are computed
+ * before the run, because missing addresses and routes, the need for STP and most configuration errors follow
+ * from them. */
 #include "topo/ethernet/planning.h"
 
 #include <inttypes.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks that addresses and subnets are unique within each address realm, a set of segments with no NAT
- * between them (RFC 2663, section 2.1). */
+/* Checks the rules of address realms, which are sets of segments with no NAT between them (RFC 2663, section
+ * 2.1): addresses and subnets are unique within a realm, and all gossip members have static addresses in the
+ * same one. */
 #include "topo/ethernet/planning.h"
 #include "topo/graph.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the block `hunt:`. */
+/* Plans the block `hunt:`, which limits the kinds, triggers, targets and times of the faults that a hunt
+ * draws. */
 
 #include <string.h>
 

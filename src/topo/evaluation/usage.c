@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the keys `resource_interval` and `port_names`. */
+/* Plans how a run records the usage of its nodes: how often (`resource_interval`), and under which names it
+ * lists their traffic (`port_names`). */
 
 #include <netinet/in.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds the gossip overlay, which defines each member's peers. */
+/* Builds the gossip overlay, which defines each member's peers. If it is disconnected, only the members of
+ * its largest component are marked as counted. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,11 +1,23 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the settings of `gossip:`: the protocol and its parameters, the clock, and when events are
- * forgotten. */
+/* Configures the protocol that `gossip:` names: finds it, decodes its parameters and the common settings such
+ * as the clock and `forget`, and lets the protocol validate the result. */
 #include <string.h>
 
 #include "topo/gossip/gossip.h"
 
 enum { SPARE_EVENTS = 1000, WORD_SIZE = 64 };
+
+static void no_memory(const struct gn_cluster *cluster GN_UNUSED, struct gn_sizes *ret)
+{
+	*ret = (struct gn_sizes){ 0 };
+}
+
+const struct gn_protocol gn_programs_protocol = {
+	.abi = GN_PROTOCOL_ABI,
+	.name = "programs",
+	.help = "the nodes' own programs spread the events",
+	.sizes = no_memory,
+};
 
 static const char *next_protocol(const void *ctx, size_t i)
 {

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks that the protocol can carry the large events, and that the other settings suit streams. */
+/* Checks that the settings suit the way in which the protocol transfers events: that the events fit into its
+ * datagrams, that the clock and the network allow its streams, and that it floods no full overlay by
+ * accident. */
 #include "topo/gossip/gossip.h"
 
 /* Report that the protocol cannot carry the large payload whose size is written at @size. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans ideal networks (topologies without links). The hosts are divided into classes, and a matrix has
- * the shaping of the path from each class to each class. */
+/* Plans `network:`: decides whether the network is ideal (a topology without links), and shapes its paths.
+ * The hosts are divided into classes, and a matrix has the shaping of the path from each class to each class.
+ * The matrix of `regions:` has the same syntax. */
 #include <string.h>
 
 #include "config/selector_keys.h"

@@ -43,6 +43,13 @@ void gn_planning_add_name(struct gn_planning *p, const struct gn_name *name);
 int gn_planning_add_link(struct gn_planning *p, uint32_t a, uint32_t b, const struct gn_shape shape[2],
 			 struct gn_location at);
 
+/*
+ * Create the links for an entry @l of `links:` that uses `spread:` to distribute nodes over several
+ * other nodes. @shape holds the shaping of the two link directions. Add input errors to @p->diag,
+ * and return 0, -ENOMEM or -E2BIG.
+ */
+int gn_planning_spread(struct gn_planning *p, const struct gn_raw_link *l, const struct gn_shape shape[2]);
+
 /* Divide @members like `spread:` among the weighted names @over, each of which must be a single node. Store
  * each name's number of members in @ret. */
 void gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint32_t members, uint32_t *ret);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the keys `hostname`, `domainname`, `aliases`, `hosts` and `resolv_conf` of nodes. */
+/* Plans the host names that a node has and resolves: the keys `hostname`, `domainname`, `aliases`, `hosts`
+ * and `resolv_conf`. */
 #include <limits.h>
 #include <string.h>
 

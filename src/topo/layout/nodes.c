@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans `nodes:`: creates nodes and groups, and registers their names. */
+/* Plans `nodes:`: creates the nodes and groups under unique names, and gives each node the program and the
+ * other settings of its entry. */
 #include <string.h>
 
 #include "topo/layout/layout.h"

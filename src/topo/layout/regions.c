@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the network of `regions:`: a mesh of routers, to which the nodes of each region are linked. */
+/* Plans the network of `regions:`: a mesh of routers, to which the nodes of each region are linked. The
+ * delays between the routers come from the file, or else from the positions of the regions. */
 #include <math.h>
 #include <string.h>
 
