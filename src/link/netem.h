@@ -16,6 +16,7 @@
  * - A change of the rate also applies to the backlog, as on a real link; see below.
  * - Limit: counts both queued and delayed packets.
  * - Slots: see below.
+ * - Trains: if a link treats consecutive packets alike, they can pass the queue as one entry.
  * - Trace: as in Mahimahi, packets share opportunities, a packet departs with its last byte, and an
  * opportunity that finds the queue empty is forfeited.
  * - CoDel: RFC 8289 spares a packet that leaves at most one full-size packet waiting

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Gives the Compose loader access to the files that a project names, within the limits of the loader. */
+/* The Compose loader's access to files: resolves the paths that a project names, and reads the files within
+ * the loader's limits. */
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>

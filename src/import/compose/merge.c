@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Merges values in the long syntax (Compose specification, "Merge and override"), and completes the result.
- * A value with the tag !reset stays in the tree as a null until then, because it applies both to the service
- * that is extended and to the earlier files. */
+/* Merges values in the long syntax (Compose specification, "Merge and override"). The last step of a merge
+ * removes nulls and duplicates, and adds defaults. A value with the tag !reset stays in the tree as a null
+ * until then, because it applies both to the service that is extended and to the earlier files. */
 #include <string.h>
 
 #include "import/compose/loader.h"

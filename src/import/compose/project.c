@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Loads the files of a Compose project into one tree, following their `extends` and `include` keys. */
+/* Loads the files of a Compose project into one tree, following their `extends` and `include` keys. Values
+ * that come from the environment are filled in here, because an included project has its own variables. */
 #include <string.h>
 
 #include "import/compose/loader.h"

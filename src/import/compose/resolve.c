@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Resolves the references of the merged project's services, and checks that they are consistent. */
+/* Resolves a merged project to the services that its profiles enable, with their defaults, variable files,
+ * dependencies and resources. A project that is inconsistent or has invalid text is rejected. */
 #include <string.h>
 
 #include "import/compose/loader.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Operations on the tree of a Compose model that are charged to the loader's budgets. */
+/* The primitives with which the Compose loader allocates, reads and edits its tree. Each is charged to the
+ * loader's budgets, and a failure aborts the load. */
 #include <stdarg.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Interprets node and edge attributes under the names that common graph tools use for them. */
+/* Interprets the attributes of a graph, its nodes and its edges under the names that common tools use. */
 #include <math.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The expat wrapper shared by the importers of XML graph formats. It selects a reader by the root element and
- * passes tags and text to the reader's callbacks. */
+ * passes tags and text to the reader's callbacks, which use it to read, apply or ignore attributes. */
 #pragma once
 
 #include <expat.h>

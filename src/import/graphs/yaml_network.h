@@ -16,6 +16,11 @@ struct gn_doc {
 typedef bool gn_doc_visitor(struct gn_doc *d, const yaml_node_t *key, const yaml_node_t *value,
 			    void *context);
 
+static inline struct gn_location gn_doc_mark_location(yaml_mark_t mark)
+{
+	return (struct gn_location){ .line = (uint32_t)mark.line + 1, .col = (uint32_t)mark.column + 1 };
+}
+
 struct gn_location gn_doc_location(const yaml_node_t *y);
 /* Return the value of the scalar @y, or NULL. */
 const char *gn_doc_text(const yaml_node_t *y);

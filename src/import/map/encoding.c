@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Converts an imported file to UTF-8. The encoding comes from a byte order mark, --encoding or an XML
- * declaration, or is guessed. */
+/* Decodes an imported file into UTF-8 text, or rejects it as binary. The encoding comes from a byte order
+ * mark, --encoding or an XML declaration, or is guessed. */
 #include <iconv.h>
 #include <string.h>
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* The storage of an imported graph: adds its sites, links, names, strings and warnings, and frees them. */
 #include "import/map/map.h"
 
 #include <stdarg.h>

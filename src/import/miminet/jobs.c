@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Translates Miminet jobs. Configuration jobs become node and port keys, and the other jobs become schedule
- * entries. */
+/* Translates Miminet jobs, with validated arguments and in the order in which Miminet runs them.
+ * Configuration jobs become node and port keys, and the other jobs become schedule entries. */
 #include <string.h>
 
 #include "config/keys.h"

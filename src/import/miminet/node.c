@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Tracks the addresses and routes of each node. Miminet configures a node one command at a time and
- * continues after a failure, whereas a topology describes only the final state. */
+/* Tracks the nodes with their interfaces, addresses and routes. Miminet configures a node one command at a
+ * time and continues after a failure, whereas a topology describes only the final state. */
 #include <string.h>
 
 #include "import/miminet/internal.h"

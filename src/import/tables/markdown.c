@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the latency table in a Markdown page and removes the inline markup of its cells (GitHub Flavored
- * Markdown, sections 4.10 and 6). */
+/* Extracts a latency table from a Markdown page: its lines, the hints in its caption, and the plain text of
+ * its cells (GitHub Flavored Markdown, sections 4.10 and 6). */
 #include <ctype.h>
 #include <string.h>
 

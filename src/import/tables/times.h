@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Collects the times that a latency table gives between pairs of sites, and turns them into links. */
+/* Turns a latency table into sites and links, by collecting the times that its matrix or list gives for each
+ * pair of sites. */
 #pragma once
 
 #include "import/tables/table.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* The transport of a channel: buffers, frames and optionally encrypts its messages, with flow control on a
+ * serial line and with attached file descriptors on a Unix socket. */
 #include "live/channel/channel.h"
 
 #include <fcntl.h>

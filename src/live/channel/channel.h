@@ -27,6 +27,9 @@ static inline struct gn_unpack gn_message_payload(const struct gn_channel_messag
 	return (struct gn_unpack){ .at = m->data, .left = m->len };
 }
 
+/* Read a payload of a number and a text, and make the text printable. Return: 0 or -EBADMSG. */
+int gn_message_text(const struct gn_channel_message *m, uint32_t *ret_number, struct gn_err *ret);
+
 /* Copy a payload of exactly @size bytes. Return: 0 or -EBADMSG. */
 int gn_message_copy(const struct gn_channel_message *m, void *ret, size_t size);
 

@@ -4,7 +4,6 @@
 #include <sys/eventfd.h>
 
 #include "util/loop.h"
-#include "util/printable.h"
 
 #define REPLY_TIMEOUT	 (8 * GN_SEC)
 #define WATCHDOG_SILENCE (3 * GN_SEC) /* less than the time after which the agents give up */
@@ -108,19 +107,6 @@ void gn_dispatcher_send_text(struct gn_dispatcher *d, uint32_t to, enum gn_messa
 	gn_pack_u32(&p, number);
 	gn_pack_string(&p, text);
 	gn_dispatcher_send_pack(d, to, type, &p);
-}
-
-int gn_message_text(const struct gn_channel_message *m, uint32_t *ret_number, struct gn_err *ret)
-{
-	struct gn_unpack u = gn_message_payload(m);
-
-	*ret_number = gn_unpack_u32(&u);
-	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
-
-	if (!text)
-		return -EBADMSG;
-	gn_make_printable(text);
-	return gn_fail(ret, 0, "%s", text);
 }
 
 void gn_dispatcher_watch(struct gn_dispatcher *d, uint32_t i)

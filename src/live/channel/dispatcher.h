@@ -65,9 +65,6 @@ void gn_dispatcher_send_pack(struct gn_dispatcher *d, uint32_t to, enum gn_messa
 void gn_dispatcher_send_text(struct gn_dispatcher *d, uint32_t to, enum gn_message_type type, uint32_t number,
 			     const char *text);
 
-/* Read the payload of gn_dispatcher_send_text(), and make the text printable. Return: 0 or -EBADMSG. */
-int gn_message_text(const struct gn_channel_message *m, uint32_t *ret_number, struct gn_err *ret);
-
 /* Return whether so much waits to be sent on the connection @i that all but urgent messages should wait. */
 bool gn_dispatcher_has_backlog(const struct gn_dispatcher *d, uint32_t i);
 

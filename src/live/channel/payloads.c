@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "live/channel/channel.h"
+#include "util/printable.h"
 
 int gn_message_copy(const struct gn_channel_message *m, void *ret, size_t size)
 {
@@ -32,6 +33,19 @@ int gn_channel_send_text(struct gn_channel *c, enum gn_message_type type, uint32
 	gn_pack_u32(&p, number);
 	gn_pack_string(&p, text);
 	return gn_channel_send_pack(c, type, &p, err);
+}
+
+int gn_message_text(const struct gn_channel_message *m, uint32_t *ret_number, struct gn_err *ret)
+{
+	struct gn_unpack u = gn_message_payload(m);
+
+	*ret_number = gn_unpack_u32(&u);
+	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
+
+	if (!text)
+		return -EBADMSG;
+	gn_make_printable(text);
+	return gn_fail(ret, 0, "%s", text);
 }
 
 void gn_channel_send_failure(struct gn_channel *c, uint32_t session, int code, const char *text)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Judges the checks of addresses, subnets and VLANs, from the addresses that the nodes actually hold. */
+/* The checks of addresses, subnets and VLANs: reads the addresses that the nodes actually hold, and judges
+ * the checks by them and by the nodes' attachments. */
 #pragma once
 
 #include "live/net/network.h"

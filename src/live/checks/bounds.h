@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Evaluates the checks that follow from the rows of a finished run.db, such as a bound on the longest outage
- * or a claim `eventually`. */
+/* Gives the checks their final grades from the rows of a finished run.db. Bounds and claims `eventually` are
+ * judged here; a check of the network becomes unjudged if it never ran, or passed although a fault was
+ * missed. */
 #pragma once
 
 #include <sqlite3.h>

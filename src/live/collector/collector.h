@@ -156,3 +156,17 @@ void gn_collector_begin_generation(struct gn_collector *c, uint32_t member, gn_t
 void gn_collector_add_restart(struct gn_collector *c, uint32_t member, const struct gn_record *r);
 void gn_collector_add_crash_text(struct gn_collector *c, uint32_t member, const struct gn_record *r);
 void gn_collector_add_crash(struct gn_collector *c, uint32_t member, const struct gn_record *r);
+
+/* Mark an arrival as first at most once per event and node, across restarts, whatever the node logged. */
+void gn_collector_mark_first(struct gn_collector *c, uint32_t member, struct gn_arrival *a);
+
+/* Return the number of events in the topology file plus the capacity for events published at run time. */
+static inline uint32_t gn_collector_max_events(const struct gn_topology *t, const struct gn_shared *shared)
+{
+	return t->n_events + (shared->event_table ? shared->event_table->capacity : 0);
+}
+
+static inline uint32_t gn_collector_origin(const struct gn_collector *c, const struct gn_event_plan *event)
+{
+	return c->topology->nodes[event->node].member;
+}

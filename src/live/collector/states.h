@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The current states (`state:`) of the nodes, as the main process knows them. The supervisors report the
- * values; this module adds what only the main process knows, namely that a node was killed or paused, and
- * writes each change to the table `state`. All functions accept NULL, as in an agent.
- */
+/* Tracks the states (`state:`) and health of the nodes in the main process, which adds kills and pauses to
+ * what the supervisors report. Each change becomes a row of the table `state`, and a state that never had a
+ * value causes a warning. All functions accept NULL, as in an agent. */
 #pragma once
 
 #include "util/err.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Evaluates the nodes' counters at the end of a run, for the tables of run.db and the measures of fidelity.
- */
+/* Writes the nodes' statistics at the end of a run: their counters become rows of run.db and measures of
+ * fidelity. The measures leave out intended effects, such as the lateness of a throttled node. */
 #include <string.h>
 
 #include "live/collector/collector.h"
@@ -52,6 +51,24 @@ static uint64_t counter(const struct gn_counters *c, size_t i)
 	const void *at = (const char *)c + counters[i].offset;
 
 	return atomic_load_explicit((const _Atomic uint64_t *)at, memory_order_relaxed);
+}
+
+/* A throttled node's links are excluded from the delay check, because a datagram may have waited after it was
+ * timestamped. */
+void gn_collector_throttled(struct gn_collector *c, uint32_t runner)
+{
+	const struct gn_topology *t = c->topology;
+	const uint32_t node = t->gossip.members[runner];
+	const struct gn_node *n = &t->nodes[node];
+
+	c->lifetimes[runner].limited = true;
+	if (n->program) /* it may run beside the gossip process */
+		c->lifetimes[gn_runner_of(t, node)].limited = true;
+	for (uint32_t i = 0; i < n->n_ports; i++) {
+		const struct gn_port *port = &t->ports[n->first_port + i];
+
+		gn_delays_change(&c->delays, 2 * port->link + port->end, 0);
+	}
 }
 
 /* Add a node's timer lateness to the fidelity measures. The caller skips CPU-limited nodes, whose lateness

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds running networks, all of them or one by its name or path, by querying their control sockets. */
+/* Reaches running networks through their control sockets: connects to a socket, checks its owner and queries
+ * it, in order to list all networks or to find one by its name or path. */
 #include "live/control/client.h"
 
 #include <string.h>

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT */
+/* The command-line syntax of `gossipnet fault`, `set` and `publish`: converts their arguments into a schedule
+ * entry in YAML, and lists the accepted verbs for help and completion. */
 #include "live/control/entry.h"
 
 #include <limits.h>
 #include <string.h>
 
 #include "config/keys.h"
-
-const char *const gn_node_status_names[GN_NODE_STATUSES] = { "ready", "unready", "paused", "stopped",
-							     "completed" };
 
 void gn_entry_print_verbs(FILE *f)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs a command in several nodes concurrently, and prefixes each output line with the node name. */
+/* `gossipnet exec` for a list of nodes and groups: expands the list, and runs the command in those nodes
+ * concurrently, with the node's name before each line of output. */
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>

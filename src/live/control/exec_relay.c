@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet exec` for a node in the guest kernel or on an agent: relays the standard streams and signals
- * between the client and the command. */
+/* The client's end of a relayed `gossipnet exec` (guest kernel, agent or sudo): passes the standard streams,
+ * signals and terminal size between the client and the command. */
 #include <signal.h>
 #include <string.h>
 #include <sys/ioctl.h>

@@ -2,21 +2,15 @@
 #include "live/control/exec_server.h"
 
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/wait.h>
 
+#include "live/control/exec_child.h"
 #include "live/control/exec_local.h"
 #include "live/control/path_probe.h"
 #include "live/node/container/container.h"
-#include "live/node/faults/clock/tracer.h"
-#include "live/node/sandbox/sandbox.h"
-#include "topo/variables.h"
-#include "util/compat.h"
-#include "util/log.h"
-#include "util/privileges.h"
+#include "util/spawn.h"
 
 enum {
 	CHUNK = 16 * 1024,
@@ -52,13 +46,7 @@ struct gn_exec_server {
 	size_t n_occupied, cap_occupied;
 };
 
-struct start {
-	char *node, *dir, **command, **environment;
-	bool terminal, is_probe, in_container, shares_pids;
-	struct winsize size;
-};
-
-static void start_done(struct start *s)
+static void start_done(struct gn_exec_start *s)
 {
 	free(s->node);
 	free(s->dir);
@@ -66,11 +54,11 @@ static void start_done(struct start *s)
 	gn_strings_free(s->environment);
 }
 
-static bool start_parse(struct start *s, const struct gn_topology *t, struct gn_unpack *u)
+static bool start_parse(struct gn_exec_start *s, const struct gn_topology *t, struct gn_unpack *u)
 {
 	uint32_t node;
 
-	*s = (struct start){ .node = gn_unpack_string(u) };
+	*s = (struct gn_exec_start){ .node = gn_unpack_string(u) };
 	s->terminal = gn_unpack_u32(u);
 	s->size.ws_row = (unsigned short)gn_unpack_u32(u);
 	s->size.ws_col = (unsigned short)gn_unpack_u32(u);
@@ -153,124 +141,6 @@ static struct session *find_session(struct gn_exec_server *x, uint32_t id)
 	return NULL;
 }
 
-static void set_default_variable(void *context GN_UNUSED, const char *name, const char *value)
-{
-	setenv(name, value, 0);
-}
-
-/* Take the caller's environment. An agent keeps its own variables that describe the machine or the user. */
-static void adopt_environment(const struct gn_exec_server_options *o, const struct start *start)
-{
-	static const char *const names[] = { "PATH",
-					     "HOME",
-					     "USER",
-					     "LOGNAME",
-					     "SHELL",
-					     "TMPDIR",
-					     "XDG_RUNTIME_DIR",
-					     "LD_LIBRARY_PATH",
-					     "LD_PRELOAD" };
-	const char *own[GN_ARRAY_LEN(names)];
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++)
-		own[i] = getenv(names[i]);
-	environ = start->environment;
-	for (size_t i = 0; o->clock && i < GN_ARRAY_LEN(names); i++)
-		if (own[i])
-			setenv(names[i], own[i], 1);
-		else
-			unsetenv(names[i]);
-}
-
-/* The three ways to run a command return its exit status or a negative errno, if they return at all. */
-static int run_program(const struct start *start, const struct gn_enter *e, struct gn_err *err)
-{
-	int r = gn_sandbox_join(e, err);
-
-	if (r == 0 && geteuid()) { /* see run_command() in exec_local.c */
-		setenv("XTABLES_LOCKFILE", "/proc/self/ns/net", 0);
-		r = gn_capabilities_keep_across_exec(err);
-	}
-	if (r < 0)
-		return r;
-	/* The directory may exist only on the caller's machine, which is no error. */
-	if (chdir(start->dir) < 0 && chdir("/") < 0)
-		return gn_fail(err, -errno, "cannot change to the directory /: %m");
-	gn_close_all_but(GN_FDS(0, 1, 2));
-	return gn_enter_exec(start->command, gn_clock_execvp, err);
-}
-
-/* The client's variables and directory apply only after root's privileges are gone. */
-static int become_sudo_user(const void *context, struct gn_err *err)
-{
-	const struct start *start = context;
-	const int r = gn_switch_to_sudo_user(err);
-
-	if (r < 0)
-		return r;
-	for (char **variable = start->environment; *variable; variable++)
-		putenv(*variable);
-	return chdir(start->dir) && chdir("/") ? gn_fail(err, -errno, "cannot change to the directory /: %m")
-					       : 0;
-}
-
-/* Run a command in a container, or for the user who ran sudo. */
-static int run_guarded(const struct start *start, const struct gn_enter *e, struct gn_err *err)
-{
-	const struct gn_exec_local x = { .node = *e,
-					 .is_container = start->in_container,
-					 .prepare = become_sudo_user,
-					 .context = start,
-					 .command = start->command,
-					 .run = pidfd_open(getppid(), 0) };
-
-	gn_reset_signals();
-	return x.run < 0 ? gn_fail(err, -errno, "cannot monitor the running network: %m")
-			 : gn_exec_local(&x, err);
-}
-
-static int run_probe(const struct gn_exec_server_options *o, const struct start *start, int netns,
-		     struct gn_err *err)
-{
-	int n = 0;
-
-	if (setns(netns, CLONE_NEWNET) < 0)
-		return gn_fail(err, -errno, "cannot enter the network namespace of %s: %m", start->node);
-	while (start->command[2 + n])
-		n++;
-	gn_reset_signals();
-	const int r = gn_probe_end(n, start->command + 2, o->clock, err);
-
-	fflush(stdout);
-	return r;
-}
-
-static _Noreturn void run_child(const struct gn_exec_server_options *o, const struct start *start, int netns,
-				int hosts)
-{
-	const struct gn_enter e = {
-		.netns = netns, .node = start->node, .hosts = hosts, .shares_pids = start->shares_pids
-	};
-	struct gn_err err = { "" };
-	uint32_t node;
-
-	gn_log_set_file(-1);
-	gn_close_all_but(GN_FDS(0, 1, 2, netns, hosts));
-	if (start->terminal)
-		ioctl(STDIN_FILENO, TIOCSCTTY, 0);
-	if (!o->as_sudo_user)
-		adopt_environment(o, start);
-	if (o->topology && gn_node_find(o->topology, start->node, &node, NULL) == 0)
-		gn_group_variables(o->topology, node, set_default_variable, NULL);
-	const int status = start->in_container || o->as_sudo_user ? run_guarded(start, &e, &err)
-			   : start->is_probe			  ? run_probe(o, start, netns, &err)
-								  : run_program(start, &e, &err);
-
-	if (status && *err.text)
-		dprintf(STDERR_FILENO, "gossipnet: %s\n", err.text);
-	_exit(status < 0 ? 126 : status);
-}
-
 /* Open a pseudoterminal and store its master in @ours. Return: the slave's descriptor or -errno. */
 static int open_terminal(const struct winsize *size, int ours[N_STREAMS])
 {
@@ -287,7 +157,8 @@ static int open_terminal(const struct winsize *size, int ours[N_STREAMS])
 
 /* Start the command on a pseudoterminal or on pipes. The caller closes @ours, also after a failure. Return:
  * the command's PID or -errno. */
-static pid_t spawn(const struct gn_exec_server *x, const struct start *start, int netns, int ours[N_STREAMS])
+static pid_t spawn(const struct gn_exec_server *x, const struct gn_exec_start *start, int netns,
+		   int ours[N_STREAMS])
 {
 	GN_CLEANUP(gn_close_p)
 	int stream = start->terminal ? open_terminal(&start->size, ours) : GN_STDIO_PIPE;
@@ -302,7 +173,7 @@ static pid_t spawn(const struct gn_exec_server *x, const struct start *start, in
 	const pid_t pid = start->terminal && stream < 0 ? stream : gn_spawn(&o, NULL);
 
 	if (pid == 0)
-		run_child(&x->o, start, netns, program < 0 ? x->o.hosts : program);
+		gn_exec_child(&x->o, start, netns, program < 0 ? x->o.hosts : program);
 	for (int i = INPUT; i <= ERROR_OUTPUT; i++)
 		if (ours[i] >= 0)
 			fcntl(ours[i], F_SETFL, O_NONBLOCK);
@@ -455,7 +326,7 @@ static void on_stream(struct gn_descriptor *d)
 		advance(s->exec, s);
 }
 
-static int start_session(struct gn_exec_server *x, struct session *s, const struct start *start,
+static int start_session(struct gn_exec_server *x, struct session *s, const struct gn_exec_start *start,
 			 struct gn_err *err)
 {
 	int fds[N_STREAMS] = { -1, -1, -1, -1 };
@@ -483,7 +354,7 @@ static int start_session(struct gn_exec_server *x, struct session *s, const stru
 static void handle_start(struct gn_exec_server *x, uint32_t id, struct gn_unpack *u)
 {
 	struct session *s = NULL;
-	struct start start;
+	struct gn_exec_start start;
 	struct gn_err err;
 
 	for (size_t i = 0; i < GN_EXEC_SESSIONS && !s; i++)

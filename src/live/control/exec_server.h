@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The far side of `gossipnet exec` in the guest kernel or in an agent: it runs commands inside nodes, and
- * relays their standard streams over the channel to the process that has the control socket. */
+/* Serves the sessions of `gossipnet exec` whose client cannot enter the node: in the guest kernel, in an
+ * agent or under sudo. A session starts a command, and relays its streams, signals and exit status over a
+ * channel. */
 #pragma once
 
 #include "live/channel/channel.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Serves the requests on a run's control socket, locally or by relaying them to the guest kernel or an
- * agent. */
+/* The server of a run's control socket: accepts clients, and answers their requests for information,
+ * commands, faults and counters, locally or by relaying them to the guest kernel or an agent. */
 #include <sched.h>
 #include <string.h>
 #include <sys/socket.h>

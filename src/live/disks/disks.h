@@ -14,6 +14,8 @@
 
 struct gn_disks;
 
+bool gn_has_local_disk(const struct gn_topology *t, uint32_t node);
+
 /* Check the packages and the users that the real disks of @t need, and whether the host kernel offers the
  * disks. */
 int gn_disks_check(const struct gn_topology *t, struct gn_err *err);

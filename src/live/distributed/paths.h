@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Judges the real paths between the machines of a distributed run, and fills the table `tunnel`. */
+/* Judges the real paths between the machines of a distributed run by their transit times and their lost and
+ * rejected datagrams. The results are warnings, measures of fidelity and rows of run.db. */
 #pragma once
 
 #include "live/channel/channel.h"

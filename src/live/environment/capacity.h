@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Checks that this machine has enough file descriptors, processes, namespaces and memory for a live run,
- * and raises the limits that are too low. */
+/* Reserves this machine's capacity for a live run: estimates the file descriptors, processes, namespaces,
+ * neighbor entries and memory that it needs, raises the limits that are too low, and reports what is
+ * lacking. */
 #pragma once
 
 #include "topo/topology.h"

@@ -12,6 +12,9 @@
 #include "live/node/program/process.h"
 #include "topo/states.h"
 
+const char *const gn_node_status_names[GN_NODE_STATUSES] = { "ready", "unready", "paused", "stopped",
+							     "completed" };
+
 #define STATE_PREFIX "state:"
 
 /* ---- the status of nodes ---- */

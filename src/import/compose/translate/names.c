@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Chooses the names of the services' nodes. A node has the name of its service unless a topology does not
- * allow that name; the service's own name then remains as an alias. */
+/* Maps the names of services to nodes. A node has the name of its service unless a topology does not allow
+ * that name; the service's own name then remains as an alias. */
 #include <string.h>
 
 #include "config/keys.h"

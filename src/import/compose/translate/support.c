@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Applies the table of all Compose keys, which says whether gossipnet reads, copies, ignores or refuses each.
- */
+/* Applies the table of all Compose keys, which says whether gossipnet reads, copies, ignores or refuses each.
+ * An unknown key is an error, and an ignored setting causes one warning per file. */
 #include <string.h>
 
 #include "import/compose/translate/internal.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Expands the key `compose` of a topology: reads the project's model, which --model shows, makes a node of
+ * each service, and merges the result with the user's own keys and `x-gossipnet`. */
 #include "import/compose/translate/translate.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Helpers that read the Compose model and build the YAML tree of a topology. */
+/* Accesses YAML trees by dotted paths for the translation of a Compose model. A new value takes the location
+ * of the value that it is derived from. */
 #include <string.h>
 
 #include "import/compose/translate/internal.h"
