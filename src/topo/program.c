@@ -3,6 +3,7 @@
  * conditions other programs wait for, and which variables it defines. */
 #include <string.h>
 
+#include "topo/disk.h"
 #include "topo/topology.h"
 
 const char *gn_health_name(enum gn_health_status status)
@@ -44,6 +45,19 @@ bool gn_program_defines(const struct gn_program *program, const char *name)
 {
 	for (uint32_t i = 0; program && i < program->n_environment; i++)
 		if (!strcmp(program->environment[i].name, name))
+			return true;
+	return false;
+}
+
+bool gn_has_real_disk(const struct gn_topology *t, uint32_t node)
+{
+	return t->nodes && t->nodes[node].program && t->nodes[node].program->disk;
+}
+
+bool gn_any_real_disk(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (gn_has_real_disk(t, v))
 			return true;
 	return false;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet top`: a continuously updated terminal view of the nodes of a running network. */
+/* `gossipnet top`: an interactive terminal view of a running network. It polls and shows the nodes, events
+ * and commands, and lets the user pause or kill a node. Without a terminal, it prints the view once. */
 #pragma once
 
 #include "util/err.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Heap allocation of objects, strings and growing arrays. All but gn_grow() exit if memory runs out. */
+/* Heap allocation of objects, strings and growing arrays. If memory runs out, all but gn_grow() call the
+ * registered handlers and exit. */
 #include "util/alloc.h"
 
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Base64 (RFC 4648). */
+/* The alphabet and a decoder of Base64 (RFC 4648). */
 #pragma once
 
 #include <sys/types.h>

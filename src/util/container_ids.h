@@ -86,3 +86,9 @@ int gn_user_namespace_map(pid_t pid, const struct gn_container_ids *ids, bool ke
 /* Create a user namespace whose maps @map writes for the process @pid. Return: its descriptor, or -Exxx. */
 int gn_user_namespace_new(int (*map)(pid_t pid, const void *context, struct gn_err *err), const void *context,
 			  struct gn_err *err);
+
+/* Return the machine's ID for the slot @slot of @range. */
+static inline uint32_t gn_slot_on_machine(const struct gn_id_range *range, uint32_t slot)
+{
+	return slot ? range->first + slot - 1 : range->root;
+}

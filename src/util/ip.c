@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+/* IPv4, IPv6 and Ethernet addresses: parsing, formatting, comparison and prefix arithmetic. */
 #include "util/ip.h"
 
 #include <arpa/inet.h>
@@ -126,13 +127,4 @@ const char *gn_mac_text(const uint8_t mac[6], char buf[GN_MAC_TEXT])
 	snprintf(buf, GN_MAC_TEXT, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4],
 		 mac[5]);
 	return buf;
-}
-
-uint64_t gn_ip_sum(uint64_t sum, const void *data, size_t size)
-{
-	const uint8_t *p = data;
-
-	for (size_t i = 0; i < size; i += 2)
-		sum += (uint32_t)p[i] << 8 | (i + 1 < size ? p[i + 1] : 0);
-	return sum;
 }

@@ -69,7 +69,14 @@ bool gn_mac_parse(const char *text, uint8_t ret[6]);
 const char *gn_mac_text(const uint8_t mac[6], char buf[GN_MAC_TEXT]);
 
 /* Add @size bytes to the sum of an Internet checksum (RFC 1071). Only the last part may have an odd size. */
-uint64_t gn_ip_sum(uint64_t sum, const void *data, size_t size);
+static inline uint64_t gn_ip_sum(uint64_t sum, const void *data, size_t size)
+{
+	const uint8_t *p = data;
+
+	for (size_t i = 0; i < size; i += 2)
+		sum += (uint32_t)p[i] << 8 | (i + 1 < size ? p[i + 1] : 0);
+	return sum;
+}
 
 /* Reduce @sum to 16 bits in ones' complement arithmetic. The checksum is the complement of the result. */
 static inline uint16_t gn_ip_fold(uint64_t sum)

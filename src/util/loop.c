@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The event loop is an epoll instance that contains one timerfd for the earliest timer. The kernel thus
- * handles absolute deadlines, and the whole loop is a single file descriptor. */
+/* Waits for descriptors and deadlines: for many in an event loop, or for one without it. The loop is an epoll
+ * instance that contains one timerfd for the earliest timer. The kernel thus handles absolute deadlines, and
+ * the whole loop is a single file descriptor. */
 #include "util/loop.h"
 
 #include <limits.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* CPU scheduling priorities, which keep gossipnet's own processes responsive while thousands of node
- * processes are runnable. */
+/* The CPU scheduling settings that keep gossipnet's own processes responsive while thousands of node
+ * processes are runnable: priorities, timer slack, and whether the nodes share a session. */
 #pragma once
 
 #include <stdbool.h>

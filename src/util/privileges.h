@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The one place where a process gives up its user ID and its capabilities, for good or for a while. */
+/* The one place where a process changes its privileges, for good or for a while: its capabilities, a node's
+ * resource limits, and its user, which may become a directory's owner or the user who invoked sudo. */
 #pragma once
 
 #include <sys/types.h>

@@ -202,16 +202,6 @@ pid_t gn_spawn(const struct gn_spawn_options *o, struct gn_err *err)
 	return pid;
 }
 
-sigset_t gn_sigset(const int *signals)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	while (*signals)
-		sigaddset(&set, *signals++);
-	return set;
-}
-
 void gn_reset_signals(void)
 {
 	sigset_t none;

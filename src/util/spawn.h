@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Creating and reaping child processes. Every child process of gossipnet is created by gn_spawn(). */
+/* Runs a program or a function in a child process, from what the child inherits (descriptors, memory and
+ * signal settings) to its exit status. Every child process of gossipnet is created by gn_spawn(). */
 #pragma once
 
 #include <signal.h>
@@ -109,7 +110,16 @@ void gn_close_all_but(struct gn_fd_list keep);
 void gn_reset_signals(void);
 
 /* Return a signal set that contains the signals in the zero-terminated list @signals. */
-sigset_t gn_sigset(const int *signals);
+static inline sigset_t gn_sigset(const int *signals)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	while (*signals)
+		sigaddset(&set, *signals++);
+	return set;
+}
+
 /* A pointer to a temporary signal set that contains the given signals. */
 #define GN_SIGSET(...) ((const sigset_t[]){ gn_sigset((const int[]){ __VA_ARGS__, 0 }) })
 

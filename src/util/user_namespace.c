@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Moves the calling process into a user namespace: a new one in which it can build a network, that of a
+ * running network, or a nested one in which its IDs have other numbers. */
 #include "util/user_namespace.h"
 
 #include <linux/nsfs.h>

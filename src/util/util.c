@@ -69,21 +69,3 @@ bool gn_is_below(const char *path, const char *dir)
 
 	return !strncmp(path, dir, n) && (path[n] == '/' || !path[n]);
 }
-
-int gn_compare_ids(const void *pa, const void *pb)
-{
-	const uint32_t *a = pa, *b = pb;
-
-	return (*a > *b) - (*a < *b);
-}
-
-uint32_t gn_sort_unique_ids(uint32_t *ids, uint32_t n)
-{
-	uint32_t kept = 0;
-
-	qsort(ids, n, sizeof(*ids), gn_compare_ids);
-	for (uint32_t i = 0; i < n; i++)
-		if (!kept || ids[kept - 1] != ids[i])
-			ids[kept++] = ids[i];
-	return kept;
-}

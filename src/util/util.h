@@ -136,7 +136,21 @@ const char *gn_nearest(const char *word, const char *(*next)(const void *ctx, si
 bool gn_is_below(const char *path, const char *dir);
 
 /* Compare two uint32_t values, such as node IDs, for qsort() and bsearch(). */
-int gn_compare_ids(const void *pa, const void *pb);
+static inline int gn_compare_ids(const void *pa, const void *pb)
+{
+	const uint32_t *a = pa, *b = pb;
+
+	return (*a > *b) - (*a < *b);
+}
 
 /* Sort the @n values of @ids in ascending order and remove duplicates. Return how many remain. */
-uint32_t gn_sort_unique_ids(uint32_t *ids, uint32_t n);
+static inline uint32_t gn_sort_unique_ids(uint32_t *ids, uint32_t n)
+{
+	uint32_t kept = 0;
+
+	qsort(ids, n, sizeof(*ids), gn_compare_ids);
+	for (uint32_t i = 0; i < n; i++)
+		if (!kept || ids[kept - 1] != ids[i])
+			ids[kept++] = ids[i];
+	return kept;
+}

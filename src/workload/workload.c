@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs the built-in workload that a command line of `gossipnet app` describes. */
+/* The command line of `gossipnet app`. One table of the built-in workloads and their options serves to print
+ * the help, parse the arguments and start the workload. */
 #include "workload/workload.h"
 
 #include <signal.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Enumeration and hashing of the local files and directories that a topology depends on. */
+/* Identifies the local inputs of a topology, which are its files, working directories and protocol plugin, by
+ * their paths or by one digest. */
 #pragma once
 
 #include "topo/topology.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads a topology file, applies the overrides, and runs the planning steps in order. */
+/* Loads a topology: reads its file, applies the overrides and the default name, and runs the planning steps
+ * in order. The memory of the resulting plan is released here too. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Prints the output of `gossipnet plan`: one element per line, with the element's type as the first word. */
+/* Prints a planned topology for `gossipnet plan`: one element per line, with the element's type as the first
+ * word. The lines for regions and published ports can also be printed on their own. */
 #include <inttypes.h>
 #include <string.h>
 

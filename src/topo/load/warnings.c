@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Words the warnings about valid links and events that may not behave as their author expects. */
+/* Words the warnings about a valid topology that may not behave as its author expects: blocked links,
+ * ineffective correlations, a backlog of events, and an unusual origin of events. */
 #include "topo/load/warnings.h"
 
 #include "config/units.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Computes how much real transit each emulated delay can absorb at any time of the schedule. */
+/* Computes where frames could cross between machines: which link directions they take as hops, and how much
+ * real transit each emulated delay can absorb at any time of the schedule. */
 #include "link/pair_rules.h"
 #include "topo/machines/distances.h"
 

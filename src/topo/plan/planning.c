@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Provides the inputs that several planning steps share: the size limits, and values of the decoded file. */
+/* Provides the inputs that several planning steps share: the default size limits, and the file's commands,
+ * maps of texts, working directories and kinds of checks. */
 #include "topo/plan/planning.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans `clients:`: their nodes, targets, times, requests and workloads. */
+/* Plans and validates `clients:`: each client's nodes, servers, times, and requests or operations, and the
+ * histories, final reads and database connections that clients share. */
 #include <inttypes.h>
 #include <string.h>
 

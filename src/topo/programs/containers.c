@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans a container: its image, command line, user, options, privileges and volumes. */
+/* Plans the container of a node, or the upgrade that a roll gives a program: the image, command line, user,
+ * privileges, limits, devices and volumes, and whether any of them requires --trust. */
 #include <ctype.h>
 #include <fcntl.h>
 #include <libgen.h>

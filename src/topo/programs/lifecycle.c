@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the supervision of programs: what each waits for (`depends_on`), when it counts as healthy
- * (`healthcheck`), and how often it starts again (`max_restarts`). */
+ * (`healthcheck`, or `ready`), and how often it starts again (`max_restarts`). */
 #include <string.h>
 
 #include "topo/programs/programs.h"

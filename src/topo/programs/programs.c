@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the user programs that the topology file runs in nodes. */
+/* Plans the program of an entry of `nodes:`: its command, environment and files, its start and stop, and the
+ * patterns and probes that show when it is ready or informed of an event. */
 #include <string.h>
 
 #include "config/scalar.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the keys `ports` and `ports_from`. */
+/* Plans the ports of nodes that are published on this machine (`ports`), and the node at which their traffic
+ * enters the network (`ports_from`). */
 
 #include <string.h>
 

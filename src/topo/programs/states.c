@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the key `state` of nodes. */
+/* Plans the key `state`: which nodes report a state such as "leader", and how it is read from their output or
+ * polled. */
 #include <string.h>
 
 #include "topo/programs/programs.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the environment variables of groups, whose values can list the names or addresses of nodes. */
+/* Completes the environment variables of groups once the addresses are known: computes the values that list
+ * nodes, and reports the variables that would be missing, unused or unexpanded. */
 #include <string.h>
 
 #include "topo/client.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the LANs (sets of connected switches) and computes a spanning tree for each, so that frames cannot
- * loop. */
+/* Plans the LANs, which are sets of connected switches. Each gets a checked list of its hosts and routers,
+ * and a spanning tree, so that frames cannot loop. */
 #include <string.h>
 
 #include "topo/paths.h"

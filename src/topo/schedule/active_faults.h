@@ -70,6 +70,10 @@ void gn_reach_copy_done(struct gn_reach_copy *c);
 /* Overwrite the copy with @r; NULL blocks nothing. Return: whether the copy has changed. */
 bool gn_reach_copy_set(struct gn_reach_copy *c, const struct gn_reachability *r);
 
+/* Also block what @r blocks. Return: 0; or, with the copy unchanged, -E2BIG if the result would
+ * have more than GN_REACH_CLASSES classes. */
+int gn_reach_copy_add(struct gn_reach_copy *c, const struct gn_reachability *r);
+
 /* The maximum number of active cuts, and of active pair rules. */
 #define GN_ADDITIVE_FAULTS_MAX 1024
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the schedule's `run:` commands. */
+/* Plans the schedule's `run:` commands: their nodes, expected results and isolation from faults, and the
+ * default program settings, which the commands of clients use too. */
 #include "topo/schedule/schedule.h"
 
 #include "topo/client.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the faults of a program's disk: the verbs `disk`, `flip-bit` and `truncate`, and the node keys
- * `disk`, `disk_size` and `expendable`. */
+/* Plans the faults of a program's disk: the verbs `disk`, `flip-bit` and `truncate`, the path patterns that
+ * select their files, and the node keys `disk`, `disk_size` and `expendable`. */
 #include <fnmatch.h>
 #include <string.h>
 
@@ -58,19 +58,6 @@ static void plan_expendable(struct gn_planning *p, const struct gn_field *writte
 				items[i].text);
 	}
 	ret->expendable = paths;
-}
-
-bool gn_has_real_disk(const struct gn_topology *t, uint32_t node)
-{
-	return t->nodes && t->nodes[node].program && t->nodes[node].program->disk;
-}
-
-bool gn_any_real_disk(const struct gn_topology *t)
-{
-	for (uint32_t v = 0; v < t->n_nodes; v++)
-		if (gn_has_real_disk(t, v))
-			return true;
-	return false;
 }
 
 /* A real disk is always ready for its faults. */

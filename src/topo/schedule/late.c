@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans actions after the topology has been loaded, such as a manual fault and its end. */
+/* Plans a schedule entry after the topology has been loaded: a manual fault, or an entry whose nodes are
+ * chosen during the run. */
 #include <inttypes.h>
 #include <string.h>
 #include "topo/schedule/schedule.h"
@@ -28,29 +29,6 @@ int gn_topology_plan_action(const struct gn_topology *t, const char *text, gn_ti
 			    struct gn_actions *ret, struct gn_err *err)
 {
 	return gn_schedule_plan_late(t, plan_manual, &(struct manual_entry){ text, now }, ret, err);
-}
-
-bool gn_action_lasts(const struct gn_action *a)
-{
-	const bool is_normal =
-		(a->what == GN_ACTION_CLOCK || a->what == GN_ACTION_DISK) && !a->clock && !a->disk;
-
-	return !a->ends && !a->selection && !is_normal && gn_has_word(gn_verbs[a->what].accepts ?: "", "for");
-}
-
-struct gn_action gn_action_end(const struct gn_action *a, gn_time at)
-{
-	struct gn_action end = *a;
-
-	end.what = gn_verbs[a->what].inverse;
-	end.at = at;
-	end.ends = true;
-	end.wipes = end.expects_crash = false;
-	end.loses = 0;
-	end.values = NULL;
-	end.value = a->what == GN_ACTION_DOWN ? a->value : 0;
-	end.detail = "clear";
-	return end;
 }
 
 int gn_schedule_plan_late(const struct gn_topology *t,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the schedule's actions on links: set, down, up and flap. */
+/* Plans the schedule's actions set, down, up and flap. They apply to links, to the paths between hosts that
+ * have no link, or to the traffic of one port. */
 #include <string.h>
 
 #include "topo/schedule/active_faults.h"
@@ -451,20 +452,6 @@ void gn_schedule_set(struct gn_schedule *s)
 		return;
 	}
 	plan_set(s, shape, fields);
-}
-
-const char *gn_actions_beyond_netem(const struct gn_action *actions, uint32_t n)
-{
-	const char *key = NULL;
-
-	for (const struct gn_action *a = actions; !key && n--; a++) {
-		if (a->rule)
-			return a->rule->port ? "faults on one port"
-					     : "\"set\" between hosts that have no link";
-		for (uint32_t i = 0; !key && a->what == GN_ACTION_SET && i < a->n_targets; i++)
-			key = gn_shape_beyond_netem(&a->values[i]);
-	}
-	return key;
 }
 
 /* ---- down, up, flap ---- */

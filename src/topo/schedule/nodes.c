@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the schedule's actions on nodes, and their options `wipe` and `expect: crash`. */
+/* Plans the schedule's actions on nodes, such as kills, signals, rolls, power losses, file corruption and
+ * connection resets: their targets, and their options `wipe` and `expect: crash`. */
 #include <signal.h>
 #include <strings.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads and validates the selectors of a schedule entry. */
+/* Builds the struct gn_selection of a schedule entry that is planned again during the run: its validated
+ * selectors with their candidates and order, its trigger, a roll's upgrade, and its other values. */
 #include "topo/schedule/selectors.h"
 
 #include <string.h>

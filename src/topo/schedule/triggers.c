@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads and validates the key `when` of a schedule entry. */
+/* Plans the trigger of a schedule entry (`when`): its event, the nodes that can fire it, how long it waits,
+ * and how long the schedule continues after it. */
 #include <string.h>
 
 #include "topo/client.h"

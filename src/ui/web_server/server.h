@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet view`: a web server that displays running and finished runs. To barely affect a run, it is a
- * separate process, reads only the new rows of run.db, and limits its own CPU time. */
+/* `gossipnet view`: a web server through which a browser lists runs, displays them, and injects faults into a
+ * running one. To barely affect a run, it is a separate process, reads only the new rows of run.db, and
+ * limits its own CPU time. Under root, it serves as the owner of the results. */
 #pragma once
 
 #include "util/err.h"
