@@ -264,3 +264,11 @@ void gn_print_examples(const struct gn_command_row *c);
 
 /* Report @word as an unknown command, and suggest the command that was probably meant. Return: -EINVAL. */
 int gn_fail_unknown_command(const char *word, struct gn_err *err);
+
+struct gn_proxy_config;
+/*
+ * Load the proxy configuration file given with --config, if any, into @c. Message broker options on the
+ * command line override the file. Return: 0, -ENOMEM or -EINVAL; @err is empty if the errors in the file
+ * have already been printed.
+ */
+int gn_options_load_proxy(const struct gn_options *o, struct gn_proxy_config *c, struct gn_err *err);

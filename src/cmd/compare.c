@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet compare`: test whether two results differ, and write a plot and an HTML report of both. */
+/* `gossipnet compare`: report how two results differ, as text, plot and HTML, and apply --worse-than. */
 #include <string.h>
 
 #include "cmd/cmd.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Chooses where the runs of a study or a hunt execute, from the options --queue, --machine and --with. */
+/* Sets up and releases the executor of a study or a hunt, as --queue, --machine and --with choose it. */
 #pragma once
 
 #include "cmd/cmd.h"

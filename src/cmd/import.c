@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* `gossipnet import`: convert a latency table or another tool's file to a topology file. */
+/* `gossipnet import`: convert another tool's file to a topology, or a Compose project to its JSON model. */
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"

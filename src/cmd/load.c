@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Loads the topology that a command names, and reports its errors and warnings, or that it is another kind
- * of file. */
+/* Loads the topology that a command names, and tells the user what is wrong with the input file. */
 #include <string.h>
 #include <sys/stat.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Entry point of gossipnet: look up the subcommand, run it, and turn its result into an exit status. */
+/* Entry point of gossipnet: runs the subcommand with its arguments in a clean process state, and turns its
+ * result into an exit status. */
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The commands that execute a topology: `gossipnet sim` in virtual time, and `gossipnet run` live. */
+#include <string.h>
 #include <sys/stat.h>
 
 #include "cmd/cmd.h"
@@ -25,6 +26,45 @@ int cmd_sim(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct 
 							     .no_report = o->no_report } };
 
 	return r < 0 ? r : gn_simulated_run(&so, err);
+}
+
+int gn_options_check_on(const struct gn_options *o, struct gn_err *err)
+{
+	const char *option = o->machines      ? "--machines"
+			     : o->secret_file ? "--secret-file"
+			     : o->agent_image ? "--agent-image"
+			     : *o->with	      ? "--with"
+					      : NULL;
+
+	if (!o->on && option)
+		return gn_fail(err, -EINVAL,
+			       "%s applies only to a run on several machines; add --on, or remove the option",
+			       option);
+	if (o->on && o->free_ports)
+		return gn_fail(
+			err, -EINVAL,
+			"--free-ports applies only to this machine; remove it, and omit the host ports in the file");
+	if (o->on && o->shaper && !strcmp(o->shaper, "netem"))
+		return gn_fail(
+			err, -EINVAL,
+			"--shaper netem: only the userspace shaper carries frames between machines; remove --shaper or --on");
+	if (o->on && o->kernel && !strcmp(o->kernel, "uml"))
+		return gn_fail(
+			err, -EINVAL,
+			"--kernel uml: a guest kernel cannot reach other machines; remove --kernel or --on");
+	return 0;
+}
+
+struct gn_engine_options gn_options_engine(const struct gn_options *o, const char *file,
+					   const struct gn_topology *t)
+{
+	return (struct gn_engine_options){ .topology = t,
+					   .topology_file = file,
+					   .on = o->on,
+					   .machines_file = o->machines,
+					   .secret_file = o->secret_file,
+					   .agent_image = o->agent_image,
+					   .trust = o->trust };
 }
 
 static int write_refusal(const void *message, FILE *out, struct gn_err *err GN_UNUSED)

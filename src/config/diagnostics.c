@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "config/yaml.h"
 #include "util/printable.h"
 
 /* A message that occurs more than MAX_REPEATS_SHOWN times is shown once, with a count. */
@@ -48,6 +49,28 @@ void gn_diag_error(struct gn_diagnostics *r, struct gn_location at, const char *
 					     0 };
 
 	*GN_APPEND(r->errors, r->n, r->cap) = entry;
+}
+
+enum { WARNINGS_MAX = 20 };
+
+void gn_yaml_warn(struct gn_yaml_reader *r, struct gn_location at, const char *fmt, ...)
+{
+	char text[1024], place[GN_LOCATION_TEXT];
+	va_list ap;
+
+	if (r->n_warnings > WARNINGS_MAX)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	if (r->n_warnings == WARNINGS_MAX)
+		snprintf(text, sizeof(text), "further warnings are not shown; resolve those above first");
+	GN_CLEANUP(gn_free_p) char *raw = gn_format("%s: %s", gn_location_text(r->diag, at, place), text);
+	GN_CLEANUP(gn_free_p) char *escaped = gn_escape(raw, "");
+
+	if (!r->warnings)
+		r->warnings = gn_arena_alloc(r->arena, (WARNINGS_MAX + 1) * sizeof(*r->warnings));
+	r->warnings[r->n_warnings++] = gn_arena_format(r->arena, "%s", escaped);
 }
 
 const char *gn_diag_suggest(struct gn_diagnostics *r, const char *word,

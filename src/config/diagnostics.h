@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Collects the errors and warnings for an input file, such as a topology. The errors are formatted in the
- * order of their source locations.
- */
+/* The diagnostics for an input file, such as a topology: collects errors and warnings, suggests spellings for
+ * them, and formats the errors in the order of their source locations. */
 #pragma once
 
 #include "util/arena.h"

@@ -180,6 +180,18 @@ struct gn_raw_network {
 	struct gn_field call_loss, matrix;
 };
 
+struct gn_raw_regions {
+	struct gn_raw raw;
+	struct gn_field names, matrix, within, links;
+};
+
+struct gn_raw_region {
+	struct gn_raw raw;
+	struct gn_field name, city, latitude, longitude;
+};
+
+extern const struct gn_schema gn_regions_schema, gn_region_schema;
+
 struct gn_raw_ready {
 	struct gn_raw raw;
 	struct gn_field output, port, command, timeout;

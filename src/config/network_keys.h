@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The schemas and decoded forms of the topology keys for Ethernet LANs, regions and `networks:`. */
+/* The schemas and decoded forms of the maps that configure nodes' interfaces, routes and `networks:`. */
 #pragma once
 
 #include "config/keys.h"
@@ -39,20 +39,6 @@ static inline bool gn_raw_route_fails_over(const struct gn_raw_route *r)
 }
 
 extern const struct gn_schema gn_port_schema, gn_interface_schema, gn_dhcp_schema, gn_route_schema;
-
-/* ---- `regions:` ---- */
-
-struct gn_raw_regions {
-	struct gn_raw raw;
-	struct gn_field names, matrix, within, links;
-};
-
-struct gn_raw_region {
-	struct gn_raw raw;
-	struct gn_field name, city, latitude, longitude;
-};
-
-extern const struct gn_schema gn_regions_schema, gn_region_schema;
 
 /* ---- `networks:`, at the top level and in a node ---- */
 

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Expands the `profile:` key of a link, generated graph or `set` action. Before the topology is decoded,
- * the profile's values are copied into the link for every key that the link does not set. Later stages,
- * including the resolved topology file, never see a profile.
- */
+/* Expands the `profile:` key of a link, node class, generated graph or `set` action. Before the topology is
+ * decoded, the profile's file is found and its values are copied for every key that the link does not set.
+ * Later stages, including the resolved topology file, never see a profile. */
 #include <dirent.h>
 #include <string.h>
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Validates a YAML tree against the key tables and decodes it into typed values. An unknown key is reported
- * with a hint at the intended one.
- */
+/* Validates a YAML tree against the key tables and decodes it into typed values. Errors say what was
+ * expected: the intended key, the valid units, the range of a number or the rules for a name. */
 #include <ctype.h>
 #include <inttypes.h>
 #include <string.h>

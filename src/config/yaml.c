@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The basic operations on a YAML tree: creating, linking and finding nodes, and warning about them. */
+/* The basic operations on a YAML tree: creating, linking, removing and inspecting nodes. */
 #include "config/yaml.h"
 
-#include <stdarg.h>
 #include <string.h>
 
-#include "util/printable.h"
 #include "util/util.h"
 
 struct gn_yaml *gn_yaml_new(struct gn_arena *arena, enum gn_yaml_kind kind, const char *key,
@@ -92,26 +90,4 @@ bool gn_yaml_is_null(const struct gn_yaml *y)
 	return y->kind == GN_YAML_SCALAR && !y->quoted &&
 	       (!*y->text || !strcmp(y->text, "~") || !strcmp(y->text, "null") || !strcmp(y->text, "Null") ||
 		!strcmp(y->text, "NULL"));
-}
-
-enum { WARNINGS_MAX = 20 };
-
-void gn_yaml_warn(struct gn_yaml_reader *r, struct gn_location at, const char *fmt, ...)
-{
-	char text[1024], place[GN_LOCATION_TEXT];
-	va_list ap;
-
-	if (r->n_warnings > WARNINGS_MAX)
-		return;
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	if (r->n_warnings == WARNINGS_MAX)
-		snprintf(text, sizeof(text), "further warnings are not shown; resolve those above first");
-	GN_CLEANUP(gn_free_p) char *raw = gn_format("%s: %s", gn_location_text(r->diag, at, place), text);
-	GN_CLEANUP(gn_free_p) char *escaped = gn_escape(raw, "");
-
-	if (!r->warnings)
-		r->warnings = gn_arena_alloc(r->arena, (WARNINGS_MAX + 1) * sizeof(*r->warnings));
-	r->warnings[r->n_warnings++] = gn_arena_format(r->arena, "%s", escaped);
 }

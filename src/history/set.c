@@ -3,11 +3,13 @@
  * Checks a set to which values are only added. The work for a read is proportional to its ranges, not to its
  * values.
  *
+ * - A read must return only values that an add may have stored, and each only once.
  * - A read is stale if it lacks a value that was acknowledged before the read began.
  * - A value is lost if it was acknowledged, and the last final read of every replica lacks it. It is revoked
  *   if the same happens to a value that was only read. If a replica never answered at the end, the others
  *   may just lag behind it, so one of them must also hold a value that was added later.
  * - A value flickers if three reads of one replica, one after the other, have it, lack it and have it.
+ * - The replicas converge if their final reads have the same values.
  */
 #include "history/checker.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The order of a search: a run without faults, the opening scenarios, and then random runs. A live search
- * queues an opening again until a valid run has shown its effect. */
+/* The agenda of a search: which runs come next, with which faults, and what budget they need. A run without
+ * faults comes first, then the opening scenarios, and then random runs. A live search queues an opening again
+ * until a valid run has shown its effect. */
 #include <string.h>
 
 #include "hunt/hunter.h"

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Draws faults at random. Each run enables only a few kinds (Groce et al., "Swarm testing", ISSTA 2012).
- * Uniform times and targets rarely meet each other, so most draws are biased toward the events, toward the
- * run's other faults and toward a few nodes. Each run also draws the strength of these biases. A drawn fault
- * that would leave the space is drawn again.
- */
+/* Draws a schedule of faults at random, or a random mutation of one. Each run enables only a few kinds (Groce
+ * et al., "Swarm testing", ISSTA 2012). Uniform times and targets rarely meet each other, so most draws are
+ * biased toward the events, toward the run's other faults and toward a few nodes. Each run also draws the
+ * strength of these biases. A drawn fault that would leave the space is drawn again. */
 #include "hunt/kinds.h"
 #include "topo/hunt.h"
 

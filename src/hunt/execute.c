@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Turns candidates into outcomes, through the journal and the pool or batches of trials. */
+/* Obtains the outcomes of candidates: recalls them from the journal, or executes them in the pool or in
+ * batches, showing progress until they end or the hunt's time is up. */
 #include <inttypes.h>
 #include <string.h>
 

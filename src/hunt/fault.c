@@ -65,3 +65,12 @@ bool gn_faults_equal(const struct gn_faults *a, const struct gn_faults *b)
 	}
 	return a->n == b->n;
 }
+
+const struct gn_group *gn_whole_group(const struct gn_topology *topology, const struct gn_targets *t,
+				      uint32_t i)
+{
+	const struct gn_group *g = gn_group_of(topology, t->all[i]);
+	const bool starts = t->all[i] == g->first && g->count > 1 && g->count <= t->n - i;
+
+	return starts && t->all[i + g->count - 1] == g->first + g->count - 1 ? g : NULL;
+}

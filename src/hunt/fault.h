@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The lists of faults that a hunt draws and shrinks. */
+/* The lists of faults that a hunt draws and shrinks, and the sets of their targets. */
 #pragma once
 
 #include "config/hunt_keys.h"
@@ -53,3 +53,7 @@ void gn_faults_sort(struct gn_faults *f);
 /* Insert @target unless @t has it or is full. */
 void gn_targets_add(struct gn_targets *t, uint32_t target);
 void gn_targets_remove(struct gn_targets *t, uint32_t first, uint32_t n);
+
+/* Return the group of several nodes that @t lists completely from its @i-th target on, or NULL. */
+const struct gn_group *gn_whole_group(const struct gn_topology *topology, const struct gn_targets *t,
+				      uint32_t i);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Names the findings of a hunt, and keeps or removes their files. */
+/* Manages the entries of findings and unconfirmed failures in a hunt's directory: names them, fills them with
+ * the result and report of a run, and removes stale ones. */
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -27,12 +27,3 @@ bool gn_fault_simplify(struct gn_drawn_fault *f)
 	f->severity = GN_MIN(f->severity, gn_kind_severities(simpler) - 1);
 	return true;
 }
-
-const struct gn_group *gn_whole_group(const struct gn_topology *topology, const struct gn_targets *t,
-				      uint32_t i)
-{
-	const struct gn_group *g = gn_group_of(topology, t->all[i]);
-	const bool starts = t->all[i] == g->first && g->count > 1 && g->count <= t->n - i;
-
-	return starts && t->all[i + g->count - 1] == g->first + g->count - 1 ? g : NULL;
-}

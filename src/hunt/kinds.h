@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The table of the kinds of fault, with their text in a schedule. */
+/* The table of the kinds of fault: the text of each in a schedule, its severities and its simpler kind. */
 #pragma once
 
 #include "hunt/space.h"
@@ -74,10 +74,6 @@ static inline gn_dur gn_fault_wait(const struct gn_space *s, const struct gn_dra
 
 /* Return the number of severities of a kind, at least 1. */
 uint32_t gn_kind_severities(enum gn_drawn_kind kind);
-
-/* Return the group of several nodes that @t lists completely from its @i-th target on, or NULL. */
-const struct gn_group *gn_whole_group(const struct gn_topology *topology, const struct gn_targets *t,
-				      uint32_t i);
 
 /* Format @f for gn_topology_plan_action(). Return: a string that the caller frees. */
 char *gn_fault_entry(const struct gn_space *s, const struct gn_drawn_fault *f);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The results of a hunt for people and for CI: the text summary, the findings' files, JUnit and JSON. */
+/* The output of a hunt: text (output.c), files for a finding (reproducer.c) and for CI (ci_summary.c). */
 #pragma once
 
 #include "hunt/verdict.h"
@@ -22,3 +22,17 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 /* Write junit.xml and hunt.json. */
 int gn_hunt_save_summaries(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
 			   struct gn_err *err);
+
+/* Print a finding or one of its parts. Untrusted text is made printable. */
+void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_result *r,
+		      const struct gn_finding *f, FILE *out);
+void gn_finding_print_claim(const struct gn_subject *s, const struct gn_finding *f, FILE *out);
+void gn_finding_print_reason(const struct gn_subject *s, const struct gn_finding *f, const char *prefix,
+			     FILE *out);
+void gn_finding_print_repeats(const struct gn_subject *s, const struct gn_finding *f, FILE *out);
+void gn_print_first_line(const char *text, FILE *out);
+
+/* The findings come first, and then the unconfirmed failures. */
+const struct gn_finding *gn_hunt_failure_at(const struct gn_hunt_result *r, uint32_t i);
+/* Return the number of pairs of different kinds in the mask @kinds that were active at the same time. */
+uint32_t gn_overlapped_pairs(const struct gn_hunt_coverage *c, uint32_t kinds);

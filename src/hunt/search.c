@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The random search for failures, each of which it passes on to finding.c. It changes to real disks if the
- * model of a disk leaves a gap. Runs execute in parallel but are examined one by one in the order of their
- * numbers, so the result depends on neither the number of cores nor the size of a batch. */
+/* The main loop of the search for failures: executes the agenda's runs and passes each failure to finding.c.
+ * A live search adapts its runs to the pace that the probe measures, and changes to real disks if the model
+ * leaves a gap. Runs execute in parallel but are examined in the order of their numbers, so the result
+ * depends on neither the number of cores nor the size of a batch. */
 #include <string.h>
 
 #include "hunt/hunter.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Builds the search space of a hunt: finds the targets, kinds of fault and triggers that suit a topology. */
+/* Builds the search space of a hunt: the targets, roles, kinds of fault and triggers that suit a topology,
+ * and the periods that its own schedule reserves. */
 #include "hunt/space.h"
 
 #include <string.h>

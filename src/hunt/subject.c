@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The topology under test, with its default checks and its properties, as the template for every trial. */
+/* The subject of a hunt: the topology with its default checks, properties and metric, as the template from
+ * which each trial gets its text. Hashes identify the subject and its trials. */
 #include "hunt/subject.h"
 
 #include <inttypes.h>

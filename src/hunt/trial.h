@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes a trial of a hunt and judges its outcome. A simulated trial is passed on to simulated_trial.c. */
+/* Executes one trial of a hunt, live or through simulated_trial.c. outcome.c judges it. */
 #pragma once
 
 #include <math.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides what a hunt has shown. A hunt without findings passes only if its faults have mattered. */
+/* Decides what a hunt has shown, and says what an inconclusive one lacks. A hunt without findings passes only
+ * if its faults and opening scenarios have mattered. */
 #pragma once
 
 #include "hunt/hunt.h"

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Executes the live run of a trial, and watches it: ends the run once its outcome is decided, and notes
- * which executables it uses. The run itself waits for a late recovery, because a second, longer run could
- * pass by chance, and a rare hang would then look like a slow recovery.
- */
+/* Supervises the live run of a trial: ends it once its outcome is decided or its probe is done, and records
+ * the digests of the files that it uses. The run itself waits for a late recovery, because a second, longer
+ * run could pass by chance, and a rare hang would then look like a slow recovery. */
 #pragma once
 
 #include "hunt/probe.h"
-#include "hunt/subject.h"
+#include "hunt/trial.h"
 
 struct gn_watch {
 	const struct gn_subject *subject;
@@ -34,6 +32,9 @@ struct gn_watch {
 
 /* Return: as gn_study_run_live(). */
 int gn_watch_run(struct gn_watch *w, struct gn_err *err);
+
+/* Judge the finished run from its result @db. Return: as gn_trial_run(). */
+int gn_watch_judge(sqlite3 *db, const struct gn_watch *w, struct gn_trial_outcome *ret, struct gn_err *err);
 
 /* Write the digests of the executables and of the topology's files to SHA256SUMS in the result directory. */
 int gn_watch_save_digests(struct gn_watch *w, struct gn_err *err);

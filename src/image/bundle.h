@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The files that make up an image: the members of a tar archive, or the files of a directory. */
+/* Finds and reads the files of an image, which are the members of a tar archive or lie in a directory. */
 #pragma once
 
 #include <jansson.h>

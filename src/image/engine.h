@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Images of a local Docker or Podman, through their command-line programs. */
+/* Obtains images from a local Docker or Podman, through their command-line programs: finds, builds and
+ * exports them. A hash of a build's inputs tells when to build again. */
 #pragma once
 
 #include "topo/container.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Follows the untrusted JSON documents from an image's index to its layers, and verifies their digests. */
+/* Resolves an image, by name and platform, to its layers and configuration. It follows the untrusted JSON
+ * documents of a registry, an OCI layout or a Docker archive, and verifies their digests. */
 #pragma once
 
 #include <jansson.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads a history file. A file is a sequence of entries, each the invocation or the completion of an
- * operation. */
+/* Reads a history file in one of Jepsen's formats (EDN, JSON or a log) into histories of registers or sets. A
+ * file is a sequence of entries, each the invocation or the completion of an operation. */
 #include "history/files/jepsen.h"
 
 #include <ctype.h>
