@@ -1,113 +1,25 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Computes what the records of a run prove. Estimates explain, but a check passes by the worst value. A
- * successful request proves only that the service worked at some instant between its start and its reply. The
- * worst values follow from that fact. A tolerance of the estimates can lower a best value, and so keep a
- * check from failing, but it cannot shorten the time for which there is no proof.
- */
+/* Bounds each metric of a service by the best and the worst value that the records of a run allow. Estimates
+ * explain, but a check passes by the worst value. A successful request proves only that the service worked at
+ * some instant between its start and its reply. The worst values follow from that fact. A tolerance of the
+ * estimates can lower a best value, and so keep a check from failing, but it cannot shorten the time for
+ * which there is no proof. */
 #include "metrics/evidence.h"
 
 #include <stdarg.h>
 
-#include "store/service/outages.h"
+#include "metrics/observation.h"
 #include "store/service/state_history.h"
-#include "topo/states.h"
-
-/* A fault this close to the start or the end of a client's requests coincides with it. */
-#define SLACK ((int64_t)(50 * GN_MSEC))
 
 enum {
 	FEW_REQUESTS = 10, /* a percentile or a rate of fewer requests says nothing about a service */
 	WAIT_DIVISOR = 5,  /* a wait for this part of the limit on the downtime may be an outage */
 };
 
-/* What one client saw. */
-struct observation {
-	sqlite3 *db;
-	const struct gn_check *check;
-	const struct gn_past_client *c;
-	struct gn_recorded_faults faults;
-	struct gn_pauses pauses;
-	int64_t *proven; /* by request: see proven_after() */
-	int64_t end;	 /* of the run */
-	void *result;
-};
-
-static void observation_done(struct observation *o)
-{
-	gn_recorded_faults_done(&o->faults);
-	free(o->pauses.all);
-	free(o->proven);
-}
-
-static const char *const access_names[GN_ACCESSES] = { "request", "read", "write", "cas" };
-
-/* Return the last request of one kind that was not aborted, or NULL. */
-static const struct gn_past_request *last_of(const struct gn_past_client *c, enum gn_access access)
-{
-	for (size_t i = c->n; i--;)
-		if (gn_has_access(&c->requests[i], access) && c->requests[i].outcome != GN_PAST_ABORTED)
-			return &c->requests[i];
-	return NULL;
-}
-
-/* Postpone @proven to the next success of one kind of @access. After the last request of that kind, if it
- * succeeded, the period without a proof ends when the client stops. */
-static void require_success(const struct gn_past_client *c, enum gn_access access, int64_t *proven)
-{
-	const struct gn_past_request *last = last_of(c, access);
-	int64_t next = INT64_MAX;
-
-	for (size_t i = c->n; i--;) {
-		const struct gn_past_request *r = &c->requests[i];
-		const bool is_after_last = last && last->outcome == GN_PAST_OK && r > last;
-
-		if (gn_has_access(r, access) && r->outcome == GN_PAST_OK)
-			next = GN_MIN(next, r->ended);
-		proven[i] = GN_MAX(proven[i], is_after_last ? c->requests[c->n - 1].ended : next);
-	}
-}
-
-/* Call @examine for each client of the check that has sent a request. */
-static int observe(struct observation *o, int64_t wait, int (*examine)(const struct observation *),
-		   struct gn_err *err)
-{
-	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
-	int r = gn_run_observed(o->db, &o->end, err);
-
-	if (!r)
-		r = gn_past_clients_read(o->db, o->check->subject, &clients, err);
-	if (!r)
-		r = gn_recorded_faults_read(o->db, &o->faults, err);
-	for (size_t k = 0; !r && k < clients.n; k++) {
-		const struct gn_past_client *c = o->c = &clients.all[k];
-
-		free(o->proven);
-		if (!(o->proven = calloc(c->n + 1, sizeof(*o->proven))))
-			return gn_fail(err, -ENOMEM, "out of memory");
-		o->proven[c->n] = INT64_MAX;
-		for (enum gn_access access = 0; access < GN_ACCESSES; access++)
-			if (c->needs[access])
-				require_success(c, access, o->proven);
-		o->pauses.n = 0;
-		r = gn_faults_select(o->db, &o->faults, GN_OF_CLIENTS("id = ?"), gn_integer(c->id), err);
-		if (!r)
-			r = gn_pauses_find(c, &o->faults, GN_MAX(wait, c->stall), &o->pauses, err);
-		if (!r && c->n && examine(o))
-			r = gn_fail(err, -ENOMEM, "out of memory");
-	}
-	return r;
-}
-
 /* Return when the requests from @t on had proven that each kind of access works, or INT64_MAX. */
-static int64_t proven_after(const struct observation *o, int64_t t)
+static int64_t proven_after(const struct gn_observation *o, int64_t t)
 {
 	return o->proven[GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent < t)];
-}
-
-static double in_seconds(int64_t t)
-{
-	return (double)t / GN_SEC;
 }
 
 /* ---- bounds ---- */
@@ -125,58 +37,38 @@ static GN_PRINTF(3, 4) void widen(struct gn_bounds *b, double worst, const char 
 	va_end(args);
 }
 
-static const char *remedy_for_stop(const struct observation *o)
-{
-	const struct gn_past_client *c = o->c;
-
-	return c->requests[c->n - 1].sent + c->interval + SLACK >= o->end ? "raise the duration"
-	       : c->reported ? "let its program report all requests, and give them a timeout"
-			     : "let it send until the run ends";
-}
-
-/* Return the first time after the client's last request at which a related program crashed, or 0. */
-static int64_t find_unseen_crash(const struct observation *o)
-{
-	GN_EACH_OPTIONAL_ROW (
-		q, o->db,
-		"SELECT id, t_ns FROM action JOIN node ON name = target WHERE what IN ('crash', 'restart') AND t_ns > ? ORDER BY 2",
-		GN_ROW(gn_integer(o->c->requests[o->c->n - 1].sent)))
-		if (gn_is_related(&o->faults, sqlite3_column_int64(q, 0)))
-			return gn_time_column(q, 1);
-	return 0;
-}
-
-#define SILENT	     "the client %s has no rate, and reported nothing after %.3f s"
-#define UNSEEN_CRASH "the client %s had stopped when a program crashed or restarted at %.3f s; %s"
-
 /* Nothing bounds what a fault did while the client was not sending. A fault at time zero only sets the scene
  * for a client that starts later, but a program may be silent because of it. */
-static void doubt_absence(const struct observation *o)
+static void doubt_absence(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
-	const int64_t first = c->requests[0].sent - c->interval - SLACK, last = c->requests[c->n - 1].sent;
-	const int64_t crash = find_unseen_crash(o);
+	const int64_t first = c->requests[0].sent - c->interval - GN_FAULT_SLACK,
+		      last = c->requests[c->n - 1].sent;
+	const int64_t crash = gn_find_unseen_crash(o);
 
 	for (const struct gn_recorded_fault *x = o->faults.all; x < o->faults.all + o->faults.n; x++) {
-		const bool sets_scene = x->begin <= SLACK && x->end > x->begin && !c->reported;
+		const bool sets_scene = x->begin <= GN_FAULT_SLACK && x->end > x->begin && !c->reported;
 		const bool misses_start = !sets_scene && (x->begin < first || x->begin > last);
 		const int64_t t = misses_start ? x->begin : x->end;
 
-		if (misses_start || (t != INT64_MAX && (t < first || t > last + c->interval + SLACK)))
+		if (misses_start ||
+		    (t != INT64_MAX && (t < first || t > last + c->interval + GN_FAULT_SLACK)))
 			widen(o->result, INFINITY, "the client %s had %s at %s%s; %s", c->name,
 			      t < first ? "not started" : "stopped", misses_start ? "" : "the end of ",
-			      x->title, t < first ? "let it begin before that" : remedy_for_stop(o));
+			      x->title, t < first ? "let it begin before that" : gn_remedy_for_stop(o));
 	}
 	if (crash)
-		widen(o->result, INFINITY, UNSEEN_CRASH, c->name, in_seconds(crash), remedy_for_stop(o));
+		widen(o->result, INFINITY, GN_UNSEEN_CRASH, c->name, gn_in_seconds(crash),
+		      gn_remedy_for_stop(o));
 }
 
 static int bound_clients(sqlite3 *db, const struct gn_check *c, int64_t wait,
-			 int (*examine)(const struct observation *), struct gn_bounds *b, struct gn_err *err)
+			 int (*examine)(const struct gn_observation *), struct gn_bounds *b,
+			 struct gn_err *err)
 {
-	GN_CLEANUP(observation_done) struct observation o = { .db = db, .check = c, .result = b };
+	GN_CLEANUP(gn_observation_done) struct gn_observation o = { .db = db, .check = c, .result = b };
 
-	return observe(&o, wait, examine, err);
+	return gn_observe(&o, wait, examine, err);
 }
 
 /* ---- outages ---- */
@@ -197,7 +89,7 @@ static const char *remedy_for(const struct gn_past_client *c, int64_t unproven)
 
 /* Return the period from @from until the service is proven to work. A program is observed until the run ends.
  */
-static struct period unproven_from(const struct observation *o, int64_t from)
+static struct period unproven_from(const struct gn_observation *o, int64_t from)
 {
 	const int64_t until = proven_after(o, from + 1);
 
@@ -208,7 +100,7 @@ static struct period unproven_from(const struct observation *o, int64_t from)
 
 /* Return the period without a proof around a fault at @t. It begins with the last request before @t, but no
  * earlier than a request that the fault could have met. */
-static struct period unproven_around(const struct observation *o, int64_t t)
+static struct period unproven_around(const struct gn_observation *o, int64_t t)
 {
 	const size_t later = GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent <= t);
 	struct period p = unproven_from(o, GN_MAX(t, o->c->requests[0].sent - 1));
@@ -217,12 +109,12 @@ static struct period unproven_around(const struct observation *o, int64_t t)
 		return p;
 	const struct gn_past_request *last = &o->c->requests[later - 1];
 
-	p.from = GN_MAX(last->sent, t - SLACK - (last->ended - last->sent));
+	p.from = GN_MAX(last->sent, t - GN_FAULT_SLACK - (last->ended - last->sent));
 	return p;
 }
 
 /* An outage can fill any period that contains no whole successful request. */
-static void bound_longest(const struct observation *o)
+static void bound_longest(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	const int64_t start = c->reported ? 0 : c->requests[0].sent;
@@ -230,11 +122,11 @@ static void bound_longest(const struct observation *o)
 
 	doubt_absence(o);
 	for (enum gn_access access = 0; access < GN_ACCESSES; access++) {
-		const struct gn_past_request *last = last_of(c, access);
+		const struct gn_past_request *last = gn_last_request_of(c, access);
 
 		if (c->needs[access] && (!last || last->outcome != GN_PAST_OK))
 			widen(o->result, INFINITY, "the last %s of the client %s did not succeed; %s",
-			      access_names[access], c->name, remedy_for_stop(o));
+			      gn_access_names[access], c->name, gn_remedy_for_stop(o));
 	}
 	for (size_t i = 0; i <= c->n; i++) {
 		const struct period p = unproven_from(o, i ? c->requests[i - 1].sent : start - 1);
@@ -244,13 +136,13 @@ static void bound_longest(const struct observation *o)
 	}
 	widen(o->result, (double)(longest.until - longest.from),
 	      "the client %s cannot rule out an outage of %.3f s after %.3f s; %s", c->name,
-	      in_seconds(longest.until - longest.from), in_seconds(GN_MAX(longest.from, start)),
+	      gn_in_seconds(longest.until - longest.from), gn_in_seconds(GN_MAX(longest.from, start)),
 	      remedy_for(c, GN_MIN(longest.until - longest.from, (int64_t)o->check->bound)));
 }
 
 /* Return the part of the pause @p that was certainly an outage: its longest piece, or the sum of its pieces
  * if @adds_up. The service may have worked between two faults if no request was pending then. */
-static int64_t certain_part(const struct observation *o, const struct gn_pause *p, bool adds_up)
+static int64_t certain_part(const struct gn_observation *o, const struct gn_pause *p, bool adds_up)
 {
 	const struct gn_past_request *const requests = o->c->requests;
 	const struct gn_recorded_fault *const all = o->faults.all;
@@ -261,7 +153,7 @@ static int64_t certain_part(const struct observation *o, const struct gn_pause *
 		const size_t next = GN_BISECT(k, 0, o->c->n, requests[k].sent < all[i].begin);
 
 		if (!i || !next || next >= p->symptom.after || all[i - 1].end < requests[next - 1].sent ||
-		    GN_MAX(all[i - 1].end, requests[next - 1].ended) > all[i].begin - SLACK)
+		    GN_MAX(all[i - 1].end, requests[next - 1].ended) > all[i].begin - GN_FAULT_SLACK)
 			continue;
 		const int64_t piece = GN_MAX(requests[next - 1].ended - from, (int64_t)0);
 
@@ -273,7 +165,7 @@ static int64_t certain_part(const struct observation *o, const struct gn_pause *
 	return GN_MIN(p->least, adds_up ? found + rest : GN_MAX(found, rest));
 }
 
-static int examine_outage(const struct observation *o)
+static int examine_outage(const struct gn_observation *o)
 {
 	struct gn_bounds *b = o->result;
 
@@ -297,7 +189,7 @@ static int compare_periods(const void *pa, const void *pb)
 }
 
 /* Two faults that overlap must count like their union. */
-static bool prolongs_outage(const struct observation *o, const struct gn_recorded_fault *x)
+static bool prolongs_outage(const struct gn_observation *o, const struct gn_recorded_fault *x)
 {
 	const struct gn_pause *all = o->pauses.all;
 	const size_t at = GN_BISECT(i, 0, o->pauses.n, all[i].end <= x->begin);
@@ -309,7 +201,7 @@ static bool prolongs_outage(const struct observation *o, const struct gn_recorde
 /* Any time between two requests may have been an outage, so their sum bounds nothing. The sum therefore has
  * the unproven periods in which something happened: an outage, a failure, a long wait or the start of a
  * fault. */
-static int examine_downtime(const struct observation *o)
+static int examine_downtime(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	GN_CLEANUP(gn_free_p) struct period *all = malloc((o->pauses.n + o->faults.n + 2) * sizeof(*all));
@@ -344,7 +236,7 @@ static int examine_downtime(const struct observation *o)
 	b->best = fmax(b->best, (double)least);
 	bound_longest(o);
 	widen(b, (double)most, "the client %s cannot rule out a downtime of %.3f s in %d period%s; %s",
-	      c->name, in_seconds(most), (int)periods, periods == 1 ? "" : "s",
+	      c->name, gn_in_seconds(most), (int)periods, periods == 1 ? "" : "s",
 	      2 * excused > most ? "if such pauses are the service's usual latency, set \"stall\" above them"
 				 : remedy_for(c, (most - least) / GN_MAX(periods, (int64_t)1)));
 	return 0;
@@ -359,7 +251,7 @@ int gn_bound_downtime(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b
 /* ---- errors and latency ---- */
 
 /* Return how many of the requests that a program was due to send during its outages it left out. */
-static int64_t count_unreported(const struct observation *o)
+static int64_t count_unreported(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	int64_t n = 0;
@@ -375,12 +267,12 @@ static int64_t count_unreported(const struct observation *o)
 }
 
 /* Without a rate, nothing says how many requests a program left out after it fell silent. */
-static void doubt_silence(const struct observation *o)
+static void doubt_silence(const struct gn_observation *o)
 {
 	const int64_t last = o->c->requests[o->c->n - 1].ended;
 
 	if (!o->c->interval && last < gn_final_stretch(gn_last_change(&o->faults, o->end), o->end))
-		widen(o->result, INFINITY, SILENT, o->c->name, in_seconds(last));
+		widen(o->result, INFINITY, GN_SILENT_CLIENT, o->c->name, gn_in_seconds(last));
 }
 
 static int doubt_few(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
@@ -397,7 +289,7 @@ static int doubt_few(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 	return r;
 }
 
-static int examine_errors(const struct observation *o)
+static int examine_errors(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	const int64_t unreported = count_unreported(o);
@@ -426,7 +318,7 @@ int gn_bound_error_rate(sqlite3 *db, const struct gn_check *c, struct gn_bounds 
 
 /* A request without a reply may have been arbitrarily slow, whatever its cause. Only a quick error has no
  * latency. */
-static int examine_latency(const struct observation *o)
+static int examine_latency(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	uint64_t quick = 0, slow = 0, rejected = 0, unanswered = (uint64_t)count_unreported(o);
@@ -490,21 +382,11 @@ static int64_t widen_by_polls(sqlite3 *db, const char *name, double worst, struc
 
 		widen(b, fmax(worst, (double)gap),
 		      "the polls left %s unobserved for up to %.3f s; poll more often, or with a shorter timeout",
-		      gn_db_string(q, 1), in_seconds(gap));
+		      gn_db_string(q, 1), gn_in_seconds(gap));
 		return gap;
 	}
 	return 0;
 }
-
-/* Finds the polls of the state ?1 that may have hung for longer than ?3, and still did after ?2. A row of
- * slow_poll begins one interval before its poll, and ends up to ?4 before the answer. */
-static const char hanging_polls[] =
-	"SELECT printf('a poll of %s went unanswered from %.3f s; give the state a shorter timeout', n.name, sent / 1e9)"
-	" FROM (SELECT *, max(t_ns + ifnull(interval_ns, 0), 0) AS sent FROM slow_poll JOIN state_source USING (node, name)) AS p"
-	" JOIN node AS n ON id = node WHERE (?1 IS NULL OR p.name = ?1) AND until_ns > ?2 AND until_ns + ?4 - sent > ?3";
-
-#define HANGING_AFTER(name, t) \
-	GN_ROW(gn_text(name), gn_integer(t), gn_integer(GN_BRIEF), gn_integer(GN_SLOW_POLL))
 
 /* A change after this much agreement may have another cause than the last fault, such as a planned handover.
  */
@@ -542,7 +424,8 @@ int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 	GN_EACH_OPTIONAL_ROW (q, db, series, GN_ROW(gn_text(c->subject), gn_integer(GN_BRIEF)))
 		widen(b, sqlite3_column_double(q, 0),
 		      "%s had too many leaders again and again after %.3f s, for %.3f s in all",
-		      gn_db_string(q, 1), in_seconds(gn_time_column(q, 2)), in_seconds(gn_time_column(q, 0)));
+		      gn_db_string(q, 1), gn_in_seconds(gn_time_column(q, 2)),
+		      gn_in_seconds(gn_time_column(q, 0)));
 	widen_by_polls(db, c->subject, 0, b);
 	return 0;
 }
@@ -551,7 +434,7 @@ int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 int gn_bound_elections(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 		       struct gn_err *err GN_UNUSED)
 {
-	GN_EACH_OPTIONAL_ROW (q, db, hanging_polls, HANGING_AFTER(c->subject, 0))
+	GN_EACH_OPTIONAL_ROW (q, db, gn_hanging_polls, GN_HANGING_AFTER(c->subject, 0))
 		widen(b, INFINITY, "%s", gn_db_string(q, 0));
 	GN_EACH_OPTIONAL_ROW (
 		q, db,
@@ -562,217 +445,4 @@ int gn_bound_elections(sqlite3 *db, const struct gn_check *c, struct gn_bounds *
 		      "an election can hide between two polls of %s; poll at least once a second",
 		      gn_db_string(q, 0));
 	return 0;
-}
-
-/* ---- the end of the run ---- */
-
-struct final_times {
-	int64_t last_fault, stretch;
-	int64_t brief_from; /* only a later disturbance can be too brief to matter */
-};
-
-static struct final_times final_times_of(sqlite3 *db, const struct gn_recorded_faults *f, int64_t end)
-{
-	const int64_t last = gn_last_change(f, end), stretch = gn_final_stretch(last, end);
-
-	/* Ending a run takes a moment, in which a disturbance must not outgrow the limit. */
-	return (struct final_times){ last, stretch,
-				     gn_run_meta_int(db, "end_is_proposed", 0)
-					     ? GN_MAX(stretch, end - GN_BRIEF / 2)
-					     : stretch };
-}
-
-/* Return the kind of request of which none succeeded during the outage @p. */
-static const char *what_failed(const struct gn_past_client *c, const struct gn_pause *p)
-{
-	for (size_t i = p->symptom.after; i-- > p->symptom.first;)
-		if (c->requests[i].failing && c->requests[i].outcome == GN_PAST_OK)
-			return access_names[c->requests[i].failing];
-	return access_names[GN_ANY_ACCESS];
-}
-
-static void judge_open_outage(const struct gn_past_client *c, const struct gn_pause *p,
-			      const struct final_times *times, struct gn_judgment *j)
-{
-	if (times->last_fault && p->end < times->stretch)
-		gn_judge(j, GN_CHECK_UNJUDGED, "the client %s stopped before the service had time to recover",
-			 c->name);
-	else if (p->errors > 1 || (c->reported && c->interval && p->end - p->begin >= 2 * c->interval))
-		gn_judge(j, GN_CHECK_FAILED, "no %s of the client %s succeeded after %.3f s",
-			 what_failed(c, p), c->name, in_seconds(p->begin));
-	else
-		gn_judge(j, GN_CHECK_UNJUDGED,
-			 "the client %s has had no reply since %.3f s, but at most one request failed",
-			 c->name, in_seconds(p->begin));
-}
-
-/* One kind of @access must have succeeded since the last fault. Failures after its last success are steady
- * errors only if it has recovered from as many in a row during the final stretch. */
-static void doubt_last_requests(const struct observation *o, enum gn_access access,
-				const struct final_times *times)
-{
-	const struct gn_past_client *c = o->c;
-	int64_t succeeded = INT64_MIN, aborted = INT64_MIN, failures = 0, usual = 0;
-
-	for (const struct gn_past_request *r = c->requests; r < c->requests + c->n; r++) {
-		if (!gn_has_access(r, access))
-			continue;
-		failures += gn_has_failed(r);
-		aborted = r->outcome == GN_PAST_ABORTED ? r->sent : aborted;
-		if (r->outcome != GN_PAST_OK)
-			continue;
-		usual = succeeded >= times->stretch ? GN_MAX(usual, failures) : 0;
-		succeeded = r->sent;
-		failures = 0;
-	}
-	if (succeeded < times->last_fault)
-		gn_judge(o->result, GN_CHECK_UNJUDGED,
-			 "the client %s had no successful %s after the last fault; %s", c->name,
-			 access_names[access], remedy_for_stop(o));
-	else if (failures > usual || aborted > succeeded + GN_BRIEF)
-		gn_judge(o->result, GN_CHECK_UNJUDGED, "no %s of the client %s succeeded after %.3f s; %s",
-			 access_names[access], c->name, in_seconds(succeeded), remedy_for_stop(o));
-}
-
-/* Errors that began with the faults and outlast them, as on one shard of several, are no steady errors. */
-static void doubt_new_errors(const struct observation *o, const struct final_times *times)
-{
-	enum { SERIES_MIN = 6 };
-	const struct gn_past_client *c = o->c;
-	struct {
-		int64_t requests, series; /* of failures */
-	} before = { 0 }, after = { 0 }, *period;
-	int64_t last = INT64_MIN;
-
-	for (size_t i = 0; i < o->faults.n; i++)
-		if (o->faults.all[i].end > o->end)
-			return;
-	for (size_t i = 0; o->faults.n && i < c->n; i++) {
-		const struct gn_past_request *r = &c->requests[i];
-		const bool begins = gn_has_failed(r) && !(i && gn_has_failed(r - 1));
-
-		if (r->ended >= o->faults.all->begin - GN_RECORDING_DELAY && r->sent < times->stretch)
-			continue;
-		period = r->sent < times->stretch ? &before : &after;
-		period->requests++;
-		period->series += begins;
-		last = begins ? r->sent : last;
-	}
-	/* One more series is assumed before the faults, in case that period was too short to show any. */
-	if (after.series >= SERIES_MIN && last > times->stretch / 2 + o->end / 2 &&
-	    after.series * before.requests > 3 * (before.series + 1) * after.requests)
-		gn_judge(
-			o->result, GN_CHECK_UNJUDGED,
-			"the requests of the client %s still failed now and then at %.3f s, far more often than before the faults",
-			c->name, in_seconds(last));
-}
-
-/* Finds the programs that may only happen to be up at the end ?3. They have kept crashing from the last fault
- * ?1 into the final stretch ?2; or they crash without a fault, and the next crash is not overdue. */
-static const char crash_loops[] =
-	"SELECT printf('the program of %s kept crashing until %.3f s', name, max(t_ns) / 1e9), id FROM"
-	" (SELECT *, iif(EXISTS (SELECT 1 FROM fault AS f WHERE c.t_ns BETWEEN f.t_ns - 1e8 AND ifnull(until_ns, ?3) + 2e9),"
-	"   NULL, t_ns) AS calm FROM crash AS c WHERE kind IN ('unexpected', 'tolerated')) JOIN node ON id = node"
-	" GROUP BY id HAVING (sum(t_ns >= ?1) > 1 AND max(t_ns) >= ?2)"
-	"  OR ?3 - max(t_ns) < 1.5 * (max(calm) - min(calm)) / (count(calm) - 1)";
-
-static void doubt_late_crashes(const struct observation *o, const struct final_times *times)
-{
-	GN_EACH_OPTIONAL_ROW (
-		q, o->db, crash_loops,
-		GN_ROW(gn_integer(times->last_fault), gn_integer(times->stretch), gn_integer(o->end)))
-		if (gn_is_related(&o->faults, sqlite3_column_int64(q, 1)))
-			gn_judge(o->result, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
-}
-
-int gn_judge_crash_loops(sqlite3 *db, struct gn_judgment *j, struct gn_err *err)
-{
-	int64_t end = 0;
-
-	return gn_run_observed(db, &end, err)
-		       ?: gn_judge_doubt(db, crash_loops, GN_ROW(GN_NULL, GN_NULL, gn_integer(end)), j, err);
-}
-
-static int examine_recovery(const struct observation *o)
-{
-	const struct gn_past_client *c = o->c;
-	const struct final_times times = final_times_of(o->db, &o->faults, o->end);
-	const int64_t crash = find_unseen_crash(o);
-	int64_t outages = 0, down = 0;
-
-	for (const struct gn_pause *p = o->pauses.all; p < o->pauses.all + o->pauses.n; p++) {
-		if (!p->is_outage)
-			continue;
-		/* A reply to a request that was still in flight can arrive after the end. */
-		if ((!p->recovered || p->end > o->end) &&
-		    !gn_is_brief(p->begin, p->recovered ? o->end : p->end, times.brief_from))
-			judge_open_outage(c, p, &times, o->result);
-		outages += p->end > times.stretch;
-		down += GN_MAX(p->end, times.stretch) - GN_MAX(p->begin, times.stretch);
-	}
-	/* A service that answers only now and then has short outages, but has not recovered. */
-	if (outages > 2 && 2 * down > times.stretch - times.last_fault)
-		gn_judge(o->result, GN_CHECK_FAILED,
-			 "the client %s had %d outages after %.3f s, for most of the time", c->name,
-			 (int)outages, in_seconds(times.stretch));
-	for (enum gn_access access = 0; access < GN_ACCESSES; access++)
-		if (c->needs[access] || (access == GN_READ_ACCESS && c->n_reads))
-			doubt_last_requests(o, access, &times);
-	doubt_new_errors(o, &times);
-	doubt_late_crashes(o, &times);
-	if (crash)
-		gn_judge(o->result, GN_CHECK_UNJUDGED, UNSEEN_CRASH, c->name, in_seconds(crash),
-			 remedy_for_stop(o));
-	if (!c->interval && c->requests[c->n - 1].ended < times.stretch)
-		gn_judge(o->result, GN_CHECK_UNJUDGED, SILENT, c->name,
-			 in_seconds(c->requests[c->n - 1].ended));
-	return 0;
-}
-
-int gn_judge_clients(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)
-{
-	const struct gn_check check = { .subject = name };
-	GN_CLEANUP(observation_done) struct observation o = { .db = db, .check = &check, .result = j };
-	const int r = gn_judge_doubt(
-		db,
-		"SELECT printf('the client %s finished no request', name) FROM client"
-		" LEFT JOIN client_total ON client = id WHERE (?1 IS NULL OR name = ?1) AND NOT ifnull(requests, 0)"
-		" UNION ALL SELECT 'the client recorded nothing' WHERE NOT EXISTS"
-		" (SELECT 1 FROM client WHERE ?1 IS NULL OR name = ?1)",
-		GN_ROW(gn_text(name)), j, err);
-
-	return r ? r : observe(&o, INT64_MAX, examine_recovery, err);
-}
-
-struct state_search {
-	struct gn_judgment *judgment;
-	bool any;
-};
-
-static int judge_state(sqlite3 *db, const struct gn_state_history *h, void *context, struct gn_err *err)
-{
-	static const char storm[] =
-		"SELECT printf('%s had %d new leaders in the final stretch', ?1, count(*)) FROM state"
-		" JOIN state_source USING (node, name) WHERE name = ?1 AND value = leader AND t_ns >= ?2"
-		" HAVING count(*) > 3 * max(ifnull(leaders, 1))";
-	struct state_search *s = context;
-	const int64_t at_end = h->end - 2 * (int64_t)GN_SLOW_POLL;
-	const struct final_times times = final_times_of(db, h->faults, h->end);
-	const int r =
-		gn_judge_agreement(db, h, times.brief_from, s->judgment, err)
-			?: gn_judge_doubt(db, storm, GN_ROW(gn_text(h->name), gn_integer(times.stretch)),
-					  s->judgment, err);
-
-	s->any = true;
-	return r ? r : gn_judge_doubt(db, hanging_polls, HANGING_AFTER(h->name, at_end), s->judgment, err);
-}
-
-int gn_judge_states(sqlite3 *db, const char *name, struct gn_judgment *j, struct gn_err *err)
-{
-	struct state_search s = { .judgment = j };
-	const int r = gn_states_visit(db, name, judge_state, &s, err);
-
-	if (!s.any)
-		gn_judge(j, GN_CHECK_UNJUDGED, "the run recorded no state");
-	return r;
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Computes the metrics of gossip that have one value per run. A simulation supplies its facts from memory,
- * and a stored result from run.db, so both have the same definitions.
- */
+/* Computes the metrics of gossip that have one value per run, from its failure detections and its traffic. A
+ * simulation supplies its facts from memory, and a stored result from run.db, so both have the same
+ * definitions. */
 #pragma once
 
 #include "metrics/metrics.h"

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The registry of the built-in gossip protocols, and what hosts may use of them beyond the plugin interface.
- * Protocols perform no I/O, so live runs and the simulator execute the same object code, and comparing their
- * results validates both.
- */
+/* The registry of the built-in gossip protocols, which looks up a protocol and the capabilities that the
+ * plugin interface does not describe: calls of a fixed size, and piggybacking. Protocols perform no I/O, so
+ * live runs and the simulator execute the same object code, and comparing their results validates both. */
 #pragma once
 
 #include "gossipnet/protocol.h"

@@ -21,6 +21,7 @@ AREAS = {
     "outages": ("store/service/outages store/service/causes store/service/impact store/service/faults",
                 [f"{OUTAGES} {MODEL} tests/cli/outages.py", "tests/net/outages.sh tests/net/service.sh"]),
     "checks": ("store/service/agreement metrics/elections metrics/evidence metrics/metrics"
+               " metrics/observation metrics/recovery"
                " store/service/largest_part store/judgment live/checks/bounds",
                [f"{OUTAGES} tests/cli/checks.py tests/cli/elections.py tests/cli/agreement.py",
                 "tests/cli/eventually.py tests/net/eventually.sh tests/net/service.sh"]),

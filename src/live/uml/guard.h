@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The guard process of the User-Mode Linux guest kernel. It kills the kernel and all guest processes
- * when gossipnet exits for any reason, or when the kernel exits.
+ * The guard process, which runs the User-Mode Linux guest kernel as its confined child. It kills the kernel
+ * and all guest processes when gossipnet exits for any reason, or when the kernel exits.
  *
  * Guest processes are host processes that the kernel controls with ptrace. If only the kernel were killed,
  * they would continue as ordinary processes on the host. The guard is therefore init of a PID

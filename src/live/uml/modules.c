@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Loads the modules that a run needs into the User-Mode Linux guest kernel. */
+/* Enables the features of the guest kernel that a run needs, by loading their modules and setting their
+ * sysctls. */
 #include <libkmod.h>
 #include <string.h>
 #include <sys/utsname.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Starting and stopping the guest kernel: User-Mode Linux, which runs as an ordinary process of the calling
- * user. Its init is gossipnet, and its root file system is the host's. It is the last resort, for devices
- * that only a kernel provides, such as VLANs or GRE.
+ * Runs the guest kernel, from checking that the host can support it to explaining why it died. The kernel is
+ * User-Mode Linux, which runs as an ordinary process of the calling user. Its init is gossipnet, and its root
+ * file system is the host's. It is the last resort, for devices that only a kernel provides, such as VLANs or
+ * GRE.
  *
  * The kernel runs below a guard process, in its own PID namespace if the user may create one. When gossipnet
  * exits for any reason, including SIGKILL, the kernel and all guest processes are killed.

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A member's event table: the gn_rumors_*() functions of gossipnet/protocol.h, mostly wrappers of table.h. */
+/* A member's table of the events that it has received or published, as gossipnet/protocol.h declares it. Most
+ * functions wrap table.h. */
 #include "proto/core/table.h"
 
 size_t gn_rumors_size(const struct gn_cluster *c, uint32_t extra)

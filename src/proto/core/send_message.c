@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Selects and orders the events of a call or reply, and packs them into datagrams. */
+/* Sends events to a peer: a single copy, or a selection that is ordered and packed into datagrams. */
 #include "proto/core/send_message.h"
 
 #include "util/heap.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The gn_wire_*() functions of gossipnet/protocol.h: wrappers of the inline datagram code in format.h. */
+/* Encodes and decodes gossip datagrams for gossipnet/protocol.h, by wrapping the inline code in format.h. */
 #include "proto/core/format.h"
 
 _Static_assert(GN_WIRE_HEADER + GN_WIRE_RECORD_HEADER + GN_PAYLOAD_MAX <= GN_DATAGRAM_MAX,

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * What a member believes about the others: the member table, the suspicion timeouts, and the updates that it
- * piggybacks on every datagram. Each update is sent a limited number of times: those with the fewest
- * transmissions first, and among equals the newest.
+ * The membership state machine that swim and memberlist share. From a member's start to its departure, it
+ * applies datagrams and suspicion timeouts to the member table, draws peers from that table, and piggybacks
+ * the table's updates on the datagrams that it sends. Each update is sent a limited number of times: those
+ * with the fewest transmissions first, and among equals the newest.
  *
  * In the member table, a higher incarnation number wins; within one incarnation, left overrides dead, dead
  * overrides suspected, and suspected overrides alive. Members that have received the same updates, in any
@@ -620,4 +621,28 @@ int gn_member_receive(struct gn_member *m)
 	else if (d.kind >= GN_MEMBER_PING)
 		gn_ping_receive(m, &d, argument);
 	return 0;
+}
+
+/* A deadline may already be overdue while a datagram is processed; the timer then fires at once. */
+static uint64_t valid_deadline(const struct gn_input *in, uint64_t next, uint64_t before)
+{
+	return next > in->now ? next : before <= in->now ? before : in->now + 1;
+}
+
+uint64_t gn_member_deadline(const struct gn_member *m, uint64_t other, uint64_t before)
+{
+	const struct gn_membership *own = m->own;
+	const struct gn_member_probe *p = &own->ping;
+	uint64_t next = p->phase ? p->end : own->tick;
+
+	next = other < next ? other : next;
+	if (p->phase == GN_PING_DIRECT && p->due < next)
+		next = p->due;
+	if (p->phase && p->stream_due < next)
+		next = p->stream_due;
+	if (own->n_suspicions && own->suspicions[0].expires < next)
+		next = own->suspicions[0].expires;
+	for (uint32_t i = 0; i < own->n_pending_nacks; i++)
+		next = own->pending_nacks[i].due < next ? own->pending_nacks[i].due : next;
+	return valid_deadline(m->in, next, before);
 }

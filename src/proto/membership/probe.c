@@ -227,30 +227,6 @@ void gn_ping_act(struct gn_member *m)
 	}
 }
 
-/* A deadline may already be overdue while a datagram is processed; the timer then fires at once. */
-static uint64_t valid_deadline(const struct gn_input *in, uint64_t next, uint64_t before)
-{
-	return next > in->now ? next : before <= in->now ? before : in->now + 1;
-}
-
-uint64_t gn_member_deadline(const struct gn_member *m, uint64_t other, uint64_t before)
-{
-	const struct gn_membership *own = m->own;
-	const struct gn_member_probe *p = &own->ping;
-	uint64_t next = p->phase ? p->end : own->tick;
-
-	next = other < next ? other : next;
-	if (p->phase == GN_PING_DIRECT && p->due < next)
-		next = p->due;
-	if (p->phase && p->stream_due < next)
-		next = p->stream_due;
-	if (own->n_suspicions && own->suspicions[0].expires < next)
-		next = own->suspicions[0].expires;
-	for (uint32_t i = 0; i < own->n_pending_nacks; i++)
-		next = own->pending_nacks[i].due < next ? own->pending_nacks[i].due : next;
-	return valid_deadline(m->in, next, before);
-}
-
 /* Handle an ack, either for this member's probe or for an indirect ping that it relayed. */
 static void receive_ack(struct gn_member *m, uint32_t number, uint64_t argument)
 {

@@ -10,7 +10,7 @@
 #include "live/roles/start.h"
 #include "live/shaper/tunnel/tunnels.h"
 #include "remote/agent/delivery.h"
-#include "remote/job/job.h"
+#include "remote/job/execute.h"
 #include "sim/sim.h"
 #include "topo/load/load.h"
 #include "topo/machines/placement.h"

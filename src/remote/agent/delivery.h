@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Brings the job, the placement and the images from the coordinator to the agents.
+ * Gives each agent its part of a run: places the nodes by the resources that the agents report, and serves
+ * the job, that placement and the images.
  *
  * An agent sends GN_MESSAGE_HELLO, and then requests one item after another, so it receives only what it
  * lacks. It may send its warnings as GN_MESSAGE_LOG and an error as GN_MESSAGE_FAILURE, both as a u32 and a

@@ -2,6 +2,8 @@
 /* An engine places and starts the agents of a distributed run, and removes them afterwards. */
 #pragma once
 
+#include <limits.h>
+
 #include "topo/topology.h"
 #include "util/aead.h"
 #include "util/loop.h"
@@ -53,3 +55,7 @@ struct gn_hpc_cluster;
  * the error @r. Each machine needs the field agent.address. Return: @r. */
 int gn_shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster *hosts, uint32_t n, int r,
 			struct gn_engine **ret);
+
+/* Find this build of gossipnet on the machine, or upload it to the machine's cache. Store its path in @ret.
+ */
+int gn_agent_install(struct gn_hpc_cluster *c, char ret[PATH_MAX], struct gn_err *err);

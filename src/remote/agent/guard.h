@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The processes of `gossipnet agent`. The monitor admits one coordinator, and forks a worker that serves
- * the connection. It answers the coordinator's clock probes, which are also heartbeats. If the coordinator
- * falls silent or the worker ends or is frozen, the monitor kills the worker and removes its directory.
+ * Supervises the worker of `gossipnet agent` with two processes, so that nothing outlives a run. The monitor
+ * admits one coordinator, and forks a worker that serves the connection. It answers the coordinator's clock
+ * probes, which are also heartbeats. If the coordinator falls silent or the worker ends or is frozen, the
+ * monitor kills the worker and removes its directory.
  *
  * The monitor is a child of the agent's first process, the guard. Either of the two cleans up if the other
  * is killed or frozen. The worker answers no probes, because it may block for a long time.

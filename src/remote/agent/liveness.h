@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Tells silent peers and frozen processes from slow ones, and ends frozen processes. */
+/* Detects frozen processes, and thaws or kills them. Its stopwatch discounts the caller's own pauses, so that
+ * they do not make another process or a peer seem frozen. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The engine that installs gossipnet on each machine and runs the agent in a shell there, through ssh or
- * srun. Under Slurm, each agent is a job step of its own, so that nodes may differ in size, and each
- * failure names its node.
+ * The engine that runs each agent in a shell on its machine, through ssh or srun. Under Slurm, each agent is
+ * a job step of its own, so that nodes may differ in size, and each failure names its node.
  *
  * Each machine has a connector: a local process that installs gossipnet there, and then holds the
  * connection in which the agent runs. Connectors are controlled through shared memory, so that a process
  * that was forked before them can remove the agents without knowing a PID or a descriptor. They also end
  * their agents when the coordinator dies.
  */
-#include <limits.h>
 #include <netdb.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -19,115 +17,11 @@
 #include "remote/agent/guard.h"
 #include "remote/agent/handshake.h"
 #include "remote/batch/cluster.h"
-#include "remote/batch/upload.h"
 #include "remote/machine/shell.h"
 #include "util/compat.h"
 #include "util/spawn.h"
-#include "util/version.h"
 
-/* ---- installing and starting an agent ---- */
-
-/* The lines that find_program() reads from the machine. PROGRAM is empty if there is no matching build. */
-enum { PROGRAM, ARCHITECTURE, DIRECTORY, FACTS };
-
-/* Root's home directory is private, but the nodes of root's runs execute gossipnet under other user IDs. */
-static const char default_folder[] =
-	"$([ $(id -u) = 0 ] && echo /var/cache || echo \"${XDG_CACHE_HOME:-$HOME/.cache}\")";
-
-static int check_version(struct gn_hpc_cluster *c, const char *program, struct gn_err *err)
-{
-	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
-
-	gn_script_add(&call.script, GN_BATCH_PRINT_VERSION, gn_script_path(&call.script, program));
-	const int r = gn_shell_run_checked(&c->machine, &call, "cannot start gossipnet on the machine", err);
-
-	return r < 0 ? r : gn_check_remote_version(c, call.output.text, err);
-}
-
-/* The coordinator's own path is tried first, because clusters have shared file systems. It is skipped if a
- * part of it belongs to a third user, who could have put any program there. The strings in @ret point into
- * the output of @call. */
-static int find_program(struct gn_hpc_cluster *c, struct gn_shell_call *call, char *ret[FACTS],
-			struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *self = realpath("/proc/self/exe", NULL);
-	struct gn_script *s = &call->script;
-
-	gn_script_add(
-		s,
-		"v=%s d=%s; case $d in /*) ;; *) d=$HOME/$d; esac; d=$d/gossipnet-agents/$v-$(uname -m)\n"
-		"own=%s; p=$own\n"
-		"while [ -n \"$p\" ] && find \"$p\" -prune \\( -user 0 -o -user $(id -u) \\) | grep -q .; do\n"
-		"	p=${p%%/*}\n"
-		"done 2>/dev/null; [ -z \"$p\" ] || own=\n"
-		"for p in \"$own\" gossipnet \"$d/" GN_BATCH_PROGRAM "\" ''; do\n"
-		"	[ \"$(\"$p\" batch version 2>/dev/null)\" != \"$v\" ] || break\n"
-		"done\n"
-		"touch -c \"$d\" 2>/dev/null; printf '%%s\\n' \"$p\" \"$(uname -m)\" \"$d\"",
-		gn_script_word(s, gn_exact_version),
-		c->machine.directory ? gn_script_path(s, c->machine.directory) : default_folder,
-		gn_script_word(s, self ? self : ""));
-	const int r = gn_shell_run_checked(&c->machine, call, "cannot look for gossipnet", err);
-	char *rest = call->output.text;
-
-	if (r < 0)
-		return r;
-	for (int i = 0; i < FACTS; i++)
-		ret[i] = strsep(&rest, "\n");
-	if (!rest || *rest || strlen(ret[DIRECTORY]) > PATH_MAX / 2)
-		return gn_fail(err, -EINVAL,
-			       "%s: the path of the remote directory is too long or contains a newline",
-			       c->machine.name);
-	return 0;
-}
-
-/* The build gets its name by a rename, because machines that share a home directory upload at the same time.
- * Builds that no run has used for 30 days are removed. */
-static int upload(struct gn_hpc_cluster *c, char *const facts[FACTS], struct gn_err *err)
-{
-	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
-	GN_CLEANUP(gn_upload_done) struct gn_upload u = { 0 };
-	const int r = gn_upload_add_program(&u, c, facts[DIRECTORY], facts[ARCHITECTURE], true, err);
-
-	if (r < 0)
-		return r;
-	gn_script_add(&call.script,
-		      "d=%s; umask 022; mkdir -p \"${d%%/*}\" && t=$(mktemp -d \"$d.XXXXXX\") || exit\n"
-		      "trap 'rm -rf \"$t\" \"$d/${t##*/}\"' EXIT\n"
-		      "find \"${d%%/*}/\" -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -rf {} +\n"
-		      "cd \"$t\" && chmod 755 . && mkdir bin lib || exit\n",
-		      gn_script_word(&call.script, facts[DIRECTORY]));
-	gn_upload_attach(&u, &call);
-	gn_script_add(&call.script,
-		      "%s\n[ ! -e \"$d\" ] || \"$d/" GN_BATCH_PROGRAM
-		      "\" --version || rm -rf \"$d\"\nmv \"$t\" \"$d\"",
-		      gn_upload_unpack_program(c));
-	return gn_shell_run_checked(&c->machine, &call, "cannot copy gossipnet to the machine", err);
-}
-
-/* Find this build of gossipnet on the machine, or upload it to the machine's cache. Store its path in @ret.
- */
-static int agent_install(struct gn_hpc_cluster *c, char ret[PATH_MAX], struct gn_err *err)
-{
-	GN_CLEANUP(gn_shell_call_done) struct gn_shell_call call = { 0 };
-	char *facts[FACTS];
-
-	if (c->installed) {
-		snprintf(ret, PATH_MAX, "%s", c->installed);
-		return check_version(c, ret, err);
-	}
-	int r = find_program(c, &call, facts, err);
-
-	if (r < 0)
-		return r;
-	if (*facts[PROGRAM]) {
-		snprintf(ret, PATH_MAX, "%s", facts[PROGRAM]);
-		return 0;
-	}
-	snprintf(ret, PATH_MAX, "%s/" GN_BATCH_PROGRAM, facts[DIRECTORY]);
-	r = upload(c, facts, err);
-	return r < 0 ? r : check_version(c, ret, err);
-}
+/* ---- the connector ---- */
 
 /* Write the script that runs the agent @program. The script reads the secret from its first line of input,
  * and ends the agent when the input ends. Its exit status is that of the agent.
@@ -154,8 +48,6 @@ static void agent_script(const struct gn_hpc_cluster *c, const char *program, st
 		"	[ -O \"$d\" ] && [ ! -L \"$d\" ] && [ -n \"$(ls \"$d\")\" ] && flock -w 1 \"$d\" rm -rf \"$d\"\n"
 		"done 2>/dev/null; exit $status");
 }
-
-/* ---- the connector ---- */
 
 #define LISTEN_TIMEOUT (60 * GN_SEC)
 #define EXIT_TIMEOUT   (3 * GN_SEC) /* for an agent, before its connection is closed */
@@ -216,7 +108,7 @@ static int run_agent(struct connector *k, struct gn_hpc_cluster *c, const struct
 		     struct gn_err *err)
 {
 	char program[PATH_MAX], text[GN_SECRET_TEXT];
-	int r = agent_install(c, program, err);
+	int r = gn_agent_install(c, program, err);
 
 	if (r < 0)
 		return r;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The engine for Docker Swarm, which deploys the agents from a stack file that it writes. It uses the
- * docker command, which knows the user's contexts and logins. */
+/* The engine that runs the agents as a service on the nodes of a Docker Swarm, in a stack that either it or
+ * the user deploys. It uses the docker command, which knows the user's contexts and logins. */
 #include "remote/agent/swarm.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes the stack file that deploys the agents on Docker Swarm. */
+/* Defines the stack file that deploys the agents on Docker Swarm, including its image and capabilities. */
 #include <ctype.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The connection to a broker: logging in, exchanging frames, and handling interruptions and failures. */
+/* Maintains the AMQP connection over which requests reach a broker and its frames return, from the TLS
+ * handshake and the login to failover, reconnection and shutdown. The user can interrupt its waits. */
 #include "remote/amqp/broker.h"
 
 #include <pthread.h>

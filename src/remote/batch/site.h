@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Manages a study (a parameter sweep) on an HPC cluster: its remote working directory and its array jobs.
- * A local state file records the path of the remote directory, and a file in that directory records the
- * job IDs. A later gossipnet invocation can therefore resume an interrupted study.
- */
+/* Manages the life of a study (a parameter sweep) on an HPC cluster, from the creation of its working
+ * directory through its array jobs to the cleanup. Commands are retried while the cluster is unreachable. A
+ * local state file records the path of the remote directory, and a file in that directory records the job
+ * IDs. A later gossipnet invocation can therefore resume an interrupted study. */
 #pragma once
 
 #include <limits.h>

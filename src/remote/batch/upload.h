@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Uploads files to a machine over one ssh connection, in particular gossipnet itself.
+ * Builds the upload that installs a matching version of gossipnet, and the files that accompany it, on a
+ * machine over one ssh connection.
  *
  * A static executable could not load protocol plugins. An executable that is started through the dynamic
  * loader has the loader as its /proc/self/exe, which live runs execute. So the uploaded copy is patched to

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The dispatcher, which distributes the runs of a study (a parameter sweep) to other machines. It bundles
- * runs into jobs, tracks which runs are in progress, counts failed attempts, and verifies results before
- * it stores them in study.db. Jobs and results travel through a message broker (queue/queued_study.c) or a
- * directory on an HPC cluster (batch/spool_study.c). Only study.db says which runs are done, so neither
- * transport must deliver exactly once, and a study can continue over the other.
- */
+/* The dispatcher, which distributes the runs of a study (a parameter sweep) or a hunt to other machines. It
+ * bundles runs into jobs, tracks which runs are in progress, counts failed attempts, and verifies results
+ * before it stores them in study.db. Jobs and results travel through a message broker (queue/queued_study.c)
+ * or a directory on an HPC cluster (batch/spool_study.c). Only study.db says which runs are done, so neither
+ * transport must deliver exactly once, and a study can continue over the other. */
 #pragma once
 
 #include "remote/job/envelope.h"
@@ -102,3 +100,18 @@ int gn_dispatch_store_answer(struct gn_job_dispatcher *d, const char *answer, si
 /* Store the @logs (@n bytes, produced by gn_job_run()) of the failed @run in the study directory, and tell
  * the user where they are. A failure only causes a warning. */
 void gn_dispatch_store_logs(const struct gn_job_dispatcher *d, uint32_t run, const char *logs, size_t n);
+
+/* How the runs of a study, or the trials of a hunt, appear in jobs and answers. */
+struct gn_job_format {
+	/* Call gn_job_describe() for the topology of @run. */
+	int (*describe)(const struct gn_job_dispatcher *d, uint32_t run, json_t **ret, struct gn_err *err);
+	/* Return a new element of a job's "runs", or NULL if out of memory. */
+	json_t *(*request)(const struct gn_study_work *w, uint32_t run);
+	uint64_t (*seed_of)(const struct gn_study_work *w, uint32_t run);
+	bool (*is_valid)(const struct gn_study_work *w, json_t *outcome);
+	/* Store a valid @outcome, which is part of @answer. */
+	int (*store)(struct gn_study_work *w, uint32_t run, json_t *outcome, const struct gn_envelope *answer,
+		     struct gn_err *err);
+};
+
+extern const struct gn_job_format gn_study_format, gn_trial_format;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes a job from another machine in a child process and a temporary directory. The job must come from
- * the same build, because two builds with one version number may produce different results. */
+/* Executes the runs or trials of a job from another machine in a child process and a temporary directory, and
+ * returns their answer. The job must come from the same build, because two builds with one version number may
+ * produce different results. */
 #pragma once
 
 #include "remote/job/images.h"
@@ -17,6 +18,8 @@ struct gn_job_workdir {
 
 int gn_job_workdir_create(struct gn_job_workdir *p, struct gn_err *err);
 void gn_job_workdir_remove(struct gn_job_workdir *p);
+/* Remove @root from the paths in an error message, so that files have the names that the submitter uses. */
+void gn_job_strip_root(const char *root, char *text);
 
 enum { GN_JOB_ATTEMPTS = 3 };
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The images of a job. The job's header only describes them: "images" has the offer (image/image.h) for each
- * node, and "layers" the size of each layer's archive by its digest. The job's process requests the layers
- * that its cache lacks from its parent, which reads them from the transport.
- */
+/* Transfers the container images of a job from its submitter to its process. The job's header only describes
+ * them: "images" has the offer (image/image.h) for each node, and "layers" the size of each layer's archive
+ * by its digest. The job's process requests the layers that its cache lacks from its parent, which reads them
+ * from the transport. */
 #pragma once
 
 #include "topo/topology.h"

@@ -129,9 +129,3 @@ int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struc
 		       ret->omitted);
 	return r == -EFBIG || r == -ENOENT ? -EINVAL : r;
 }
-
-void gn_job_strip_root(const char *root, char *text)
-{
-	while (root && (text = strstr(text, root)))
-		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
-}

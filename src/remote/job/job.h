@@ -31,9 +31,6 @@ void gn_job_add_mounts(const struct gn_topology *t, const char *recipient, bool 
  */
 int gn_job_pack(const json_t *description, struct gn_envelope_writer *ret, struct gn_err *err);
 
-/* Remove @root from the paths in an error message, so that files have the names that the submitter uses. */
-void gn_job_strip_root(const char *root, char *text);
-
 /* Add the files of the result @directory of a run to the message @p. */
 int gn_job_add_result(struct gn_envelope_writer *p, const char *directory, struct gn_err *err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* JSON encoding of a run's outcome (the metrics that a study stores) and of the trials of a hunt, for
- * transfer between machines. Numbers survive the round trip exactly. */
+/* The JSON form in which runs cross machines: the outcome of a study's run, and the request and the outcome
+ * of a hunt's trial. Numbers survive the round trip exactly. */
 #pragma once
 
 #include <jansson.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The locked temporary directory in which a worker or an agent executes a job. */
+/* The locked temporary directory in which a worker or an agent executes a job, and whose path is hidden from
+ * the submitter. */
 #include <string.h>
 #include <sys/stat.h>
 
@@ -35,4 +36,10 @@ void gn_job_workdir_remove(struct gn_job_workdir *p)
 		gn_tree_remove(p->directory);
 	free(p->directory);
 	gn_close_p(&p->lock);
+}
+
+void gn_job_strip_root(const char *root, char *text)
+{
+	while (root && (text = strstr(text, root)))
+		memmove(text, text + strlen(root), strlen(text) - strlen(root) + 1);
 }

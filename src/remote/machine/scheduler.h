@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Submitting, querying and canceling jobs with a machine's batch scheduler (Slurm or PBS). Each call runs
- * a shell script on the machine and returns the error codes of gn_shell_run_checked(). On a machine
- * without a scheduler, jobs start immediately as plain processes, and files in the machine's base
- * directory track their state.
+ * One interface to a machine's batch scheduler, which submits, queries, lists and cancels jobs in the dialect
+ * of Slurm, PBS or a plain shell. Each call runs a shell script on the machine and returns the error codes of
+ * gn_shell_run_checked(). On a machine without a scheduler, jobs start immediately as plain processes, and
+ * files in the machine's base directory track their state.
  *
  * The ID of a job that Slurm sent to a named cluster has the form NUMBER;CLUSTER, because job numbers are
  * unique only within a cluster.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The ends of the tunnels in the threads of the userspace shaper. All times in this interface are on this
- * machine's clock, and those in the datagrams are on the coordinator's. Both ends last until the process
- * exits. */
+/* Passes frames between the threads of the userspace shaper and the tunnels, and converts their times. All
+ * times in this interface are on this machine's clock, and those in the datagrams are on the coordinator's.
+ * Both ends last until the process exits. */
 #pragma once
 
 #include "live/shaper/tunnel/packing.h"

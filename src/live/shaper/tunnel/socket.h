@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Sends and receives the datagrams of the tunnels in batches, with segmentation offload where it works. */
+/* The UDP socket of the tunnels, which exchanges datagrams in batches, with segmentation offload if
+ * possible. */
 #pragma once
 
 #include "live/shaper/tunnel/tunnels.h"

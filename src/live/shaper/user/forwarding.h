@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * A thread of the userspace shaper. It reads frames from its packet socket, passes them through the links and
- * sends them when they are due.
+ * The pool of forwarding threads of the userspace shaper, which are started, paused and measured together.
+ * Each reads frames from its packet socket, passes them through the links and sends them when they are due.
  *
  * The thread handles arrivals and departures in the order of their times, as a discrete-event simulation that
  * follows the clock. A frame's time is the kernel's timestamp, so reading it late changes nothing, and under

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The links inside the userspace shaper: what happens to a frame between the time at which a node sends it
- * and the time at which the next node receives it. This module has no socket and no clock.
+ * The model of the links inside the userspace shaper: the queues, pair rules and cuts that a frame meets on
+ * its way from one node to the next, with their current settings. This module has no socket and no clock.
  *
  * Any thread may pass frames through the links. The functions that change or read the state of the links
  * require that no thread does so at the same time.

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The measurements by which a thread of the userspace shaper judges itself. A zeroed struct is empty. */
+/* Measures the load of the userspace shaper's threads: the lateness and the rate of their frames, and the
+ * time for which they were saturated. A zeroed struct is empty. */
 #pragma once
 
 #include "live/shaper/shaper.h"

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The userspace shaper, as the main process sees it. A child process (process.h) runs the simulator's link
- * model on the frames that cross the wire namespace (wire.h), and also cuts and captures the links. It needs
- * neither netem nor eBPF, and no privilege beyond the network's own namespaces.
- */
+/* The shaper operations of the userspace shaper in the main process, which divert the affected links to a
+ * child process and send it requests. That process (process.h) runs the simulator's link model on the frames
+ * that cross the wire namespace (wire.h), and also cuts and captures the links. It needs neither netem nor
+ * eBPF, and no privilege beyond the network's own namespaces. */
 #pragma once
 
 #include "live/shaper/shaper.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The wire: the network namespace in which the userspace shaper meets the links.
+ * The wire: the network namespace that joins the two ends of each link for the userspace shaper, so that both
+ * frames and the state of the carrier pass between them.
  *
  * Each link consists of two veth pairs, one from each of its nodes to the wire. A frame of the link direction
  * d arrives at the interface gn_wire_ifindex(d) and leaves through gn_wire_ifindex(d ^ 1). In between is
