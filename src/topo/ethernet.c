@@ -56,6 +56,14 @@ const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
 	return buf;
 }
 
+bool gn_has_nat(const struct gn_topology *t)
+{
+	for (uint32_t k = 0; t->ethernet && k < t->ethernet->n_interfaces; k++)
+		if (t->ethernet->interfaces[k].masquerade || t->ethernet->interfaces[k].n_forwards)
+			return true;
+	return false;
+}
+
 bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type)
 {
 	for (uint32_t i = 0; t->ethernet && i < t->ethernet->n_interfaces; i++)

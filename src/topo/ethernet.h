@@ -211,6 +211,8 @@ bool gn_interface_has(const struct gn_interface *i, const struct gn_ip *ip);
 const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
 			 char buf[GN_INTERFACE_NAME_MAX + 1]);
 
+bool gn_has_nat(const struct gn_topology *t);
+
 /* Return whether any node has an interface of the given type. */
 bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);
 

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 
 #include "util/compat.h"
+#include "util/loop.h"
 
 enum { EXIT_SETUP_FAILED = 127 };
 
@@ -74,6 +75,16 @@ int gn_die_with_parent(pid_t parent, struct gn_err *err)
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) < 0)
 		return gn_fail(err, -errno, "cannot set the parent-death signal: %m");
 	return getppid() == parent ? 0 : gn_fail(err, -ESRCH, "the parent process has exited");
+}
+
+int gn_die_with_parent_fd(int parent, struct gn_err *err)
+{
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) < 0)
+		return gn_fail(err, -errno, "cannot set the parent death signal: %m");
+	return gn_wait_for(parent, POLLIN, 0)
+		       ? gn_fail(err, -ESRCH,
+				 "cannot start the node's process because the parent process has exited")
+		       : 0;
 }
 
 /* In another PID namespace than the parent's, getppid() is 0, and only a pidfd of the parent can tell. */
@@ -260,6 +271,16 @@ void gn_kill_and_reap(pid_t pid)
 int gn_exit_status(int status)
 {
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+const char *gn_status_text(int status, char buf[GN_STATUS_TEXT])
+{
+	if (WIFSIGNALED(status))
+		snprintf(buf, GN_STATUS_TEXT, "by signal %d (%s)", WTERMSIG(status),
+			 strsignal(WTERMSIG(status)));
+	else
+		snprintf(buf, GN_STATUS_TEXT, "with status %d", WEXITSTATUS(status));
+	return buf;
 }
 
 int gn_fail_wait_status(int status, struct gn_err *err)

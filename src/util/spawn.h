@@ -72,6 +72,11 @@ void gn_kill_and_reap(pid_t pid);
 /* Convert a @status from waitpid() as a shell does. Return: the exit status, or 128 + the signal number. */
 int gn_exit_status(int status);
 
+enum { GN_STATUS_TEXT = 100 };
+
+/* Format a wait() status in @buf as "with status 3" or "by signal 9 (Killed)". */
+const char *gn_status_text(int status, char buf[GN_STATUS_TEXT]);
+
 /* Describe in @err how a child ended unexpectedly; @status is from waitpid(). Return: -EIO. */
 int gn_fail_wait_status(int status, struct gn_err *err);
 
@@ -126,3 +131,7 @@ static inline sigset_t gn_sigset(const int *signals)
 /* Make the kernel send SIGKILL to the calling process when its parent, whose PID is @parent, exits.
  * Return: 0, or -ESRCH if the parent has exited already. */
 int gn_die_with_parent(pid_t parent, struct gn_err *err);
+
+/* Get SIGKILL when the parent dies. @parent is its pidfd, because getppid() does not work across PID
+ * namespaces. Call this after any change of the user, which clears the setting. */
+int gn_die_with_parent_fd(int parent, struct gn_err *err);

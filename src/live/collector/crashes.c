@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "live/collector/collector.h"
-#include "live/node/program/supervisor.h"
 #include "util/printable.h"
+#include "util/spawn.h"
 
 static struct gn_crashes *crashes_of(struct gn_collector *c, uint32_t member)
 {

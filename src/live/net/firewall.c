@@ -3,7 +3,7 @@
 
 #include "live/net/daemons/daemon.h"
 #include "live/netlink/namespace.h"
-#include "live/shaper/address_keys.h"
+#include "topo/ethernet.h"
 
 #define PACKAGE "iptables"
 

@@ -15,10 +15,10 @@
 #include "live/netlink/nft.h"
 #include "live/netlink/request.h"
 #include "live/netlink/tcp_sockets.h"
-#include "live/shaper/address_keys.h"
 #include "live/shaper/cut.h"
 #include "live/shaper/qdisc.h"
 #include "topo/check.h"
+#include "topo/ethernet.h"
 #include "util/log.h"
 #include "util/spawn.h"
 

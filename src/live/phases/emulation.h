@@ -229,6 +229,9 @@ int gn_emulation_next_death(struct emulation *e, uint32_t *ret_member, struct gn
  * Call gn_collector_forget() afterwards. */
 void gn_emulation_lose_node(struct emulation *e, struct gn_death_message *death);
 
+/* Report nodes that died unexpectedly. */
+void gn_emulation_reap(struct emulation *e);
+
 /* ---- setup ---- */
 
 /* Plan the node processes and their dependencies. gn_emulation_set_up() includes this step. */

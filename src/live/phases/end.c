@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The last phase of a live run, from the decision to end it to the closed result. The steps are in the order
- * of their declarations in emulation.h. */
+/* Ends a live run: decides when it is over, and then silences the nodes, takes the last measures, evaluates
+ * the checks, stops the processes and reports how they ended. The steps are in the order of their
+ * declarations in emulation.h. */
 #include <string.h>
 
 #include "live/checks/checks.h"

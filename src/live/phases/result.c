@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Creates run.db at the start of a live run, and completes it at the end. */
+/* Writes what run.db says about a live run as a whole: its metadata and build times when the file is created,
+ * and its losses, judgments, verdict, gaps and failures before the file is closed. */
 #include <math.h>
 #include <string.h>
 #include <sys/utsname.h>

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Manages the cgroups that limit the CPU and memory of a run's nodes: creates and removes them, sets their
+ * limits, moves processes into them, and reads whether a limit was hit. */
 #include "live/process/cgroups.h"
 
 #include <dirent.h>

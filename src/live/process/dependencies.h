@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Starts programs in the order of their dependencies. All supervisors set up their nodes at the same time,
- * but one whose program has dependencies then waits. Each supervisor publishes its program's progress in
- * shared memory and wakes the main process, which releases the programs whose conditions are met.
- */
+/* Starts programs in the order of their dependencies, and reports when each started or why it could not. All
+ * supervisors set up their nodes at the same time, but one whose program has dependencies then waits. Each
+ * supervisor publishes its program's progress in shared memory and wakes the main process, which releases the
+ * programs whose conditions are met. */
 #pragma once
 
 #include "live/channel/dispatcher.h"

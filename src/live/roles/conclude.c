@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Completes run.db with the judgments that the host makes after the network of a live run is gone. */
+/* Completes run.db on the host after the network of a live run is gone, with what can be concluded only then:
+ * the derived tables, the checks of bounds, exceeded limits and the grade of the test command. */
 #include <sys/wait.h>
 
 #include "config/units.h"

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The role of the coordinator of a distributed run. agent.c has the same phases and barriers. */
+/* The role of the coordinator of a distributed run, which has no nodes of its own: it keeps the agents in
+ * step from the setup to the end, and merges their reports into one result. agent.c has the same phases and
+ * barriers. */
 #include <string.h>
 
 #include "live/distributed/mirror.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The host side of `gossipnet run` in a User-Mode Linux guest kernel: boots the guest, sends it the job, and
- * relays its messages. The host keeps the control socket, and passes its requests on to the guest. */
+/* Supervises the User-Mode Linux guest kernel of `gossipnet run` from the host: chooses its memory and users,
+ * boots it, sends it the job, relays its messages and guards the files that it writes. The host keeps the
+ * control socket, and passes its requests on to the guest. */
 #include "live/roles/roles.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The role of a run on one machine. */
+/* The role of a run on one machine, in which one process takes all steps from the setup to the end. */
 #include "live/roles/roles.h"
 #include "util/priority.h"
 

@@ -62,12 +62,26 @@ int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err);
 /* Record the outcome of the test command, which has ended, as the last check of run.db. */
 int gn_run_judge_test(const struct gn_run *r, struct gn_err *err);
 
-/* ---- junit.c ---- */
+/* ---- outcome.c ---- */
 
-/* Write the checks of the run, which took the time @spent, as JUnit to @path. @failure says why the run
- * failed apart from its checks, or is NULL. */
-int gn_run_save_junit(const struct gn_run *r, const char *path, gn_dur spent, const char *failure,
-		      struct gn_err *err);
+struct gn_grades;
+struct gn_live_options;
+
+/* Save the JUnit reports. @status does not include the checks. Return: @status, or an error. */
+int gn_run_report_junit(const struct gn_run *r, const struct gn_live_options *o, gn_time began, int status,
+			struct gn_err *err);
+
+/* Report failed commands from the result. This happens on the host, because the guest has a copy of the
+ * topology file with different line numbers. Return: @status, or a worse status. */
+int gn_run_report_commands(struct gn_run *r, int status, struct gn_err *err);
+
+/* Report failed checks. Return: @status, or a worse status. */
+int gn_run_report_checks(struct gn_run *r, int status, struct gn_grades *ret, struct gn_err *err);
+
+/* Keep the logs of a run that has no result, unless it failed before it did anything. @err has the cause if
+ * @status is negative; the caller shows it. */
+void gn_run_end_failed_start(const struct gn_run *r, const struct gn_live_options *o, int status,
+			     const struct gn_err *err);
 
 /* ---- the roles ---- */
 

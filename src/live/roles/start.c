@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Conducts `gossipnet run` from the check of its prerequisites to the report of its outcome and its exit
- * status. In between, a role executes the run on the host kernel or in a guest. */
+/* Conducts `gossipnet run` from the check of its prerequisites to its exit status. It sets up what surrounds
+ * the run (the result directory, the control socket and the test command), has a role execute the run on the
+ * host kernel or in a guest, and then winds those up again. */
 #include "live/roles/start.h"
-
-#include <fcntl.h>
-#include <string.h>
 
 #include "live/control/running.h"
 #include "live/environment/capacity.h"
@@ -14,11 +12,9 @@
 #include "live/net/rstp.h"
 #include "live/process/cgroups.h"
 #include "live/roles/roles.h"
-#include "report/commands.h"
 #include "store/node_data.h"
 #include "topo/load/load.h"
 #include "topo/load/warnings.h"
-#include "util/printable.h"
 #include "util/user_namespace.h"
 
 /* ---- preparation ---- */
@@ -77,57 +73,6 @@ static int run_on_host(struct gn_run *run, struct gn_err *err)
 		r = gn_emulate(&o, &outcome, err);
 	run->failed_node = outcome.failed_node;
 	return r < 0 ? r : gn_emulation_exit_status(&o, &outcome);
-}
-
-static void report_failure(void *context, const char *text)
-{
-	gn_run_log(context, GN_LOG_ERROR, text);
-}
-
-/* Report failed commands from the result. This happens on the host, because the guest has a copy of the
- * topology file with different line numbers. Return: @status, or a worse status. */
-static int report_commands(struct gn_run *r, int status, struct gn_err *err)
-{
-	if (status < 0 || !r->topology->n_commands)
-		return status;
-	fflush(stdout);
-	const int failed = gn_commands_report_failures(r->dir.path, r->topology, report_failure, r, err);
-
-	return failed ? GN_MIN(failed, 1) : status;
-}
-
-/* Report failed checks. Return: @status, or a worse status. */
-static int report_checks(struct gn_run *r, int status, struct gn_grades *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_grades_done) struct gn_grades own = { 0 };
-	char total[GN_GRADES_TEXT];
-
-	if (status < 0 || !r->has_database || (!r->topology->n_checks && !r->test))
-		return status;
-	const int read = gn_grades_read_directory(r->dir.path, ret ? ret : &own, err);
-
-	if (read < 0 || own.passed == own.n)
-		return read < 0 ? read : status;
-	fflush(stdout);
-	gn_run_log(r, GN_LOG_ERROR, gn_grades_total(&own, total));
-	return status && own.passed + own.unjudged == own.n ? status
-							    : 1; /* an invalid run keeps its status */
-}
-
-/* @status does not include the checks. Return: @status, or an error. */
-static int report_junit(const struct gn_run *r, const struct gn_live_options *o, gn_time began, int status,
-			struct gn_err *err)
-{
-	const char *failure = status < 0 ? err->text : status ? r->last_error.text : NULL;
-	struct gn_err *why = status < 0 ? NULL : err;
-	int saved = o->junit ? gn_run_save_junit(r, o->junit, gn_now() - began, failure, why) : 0;
-
-	if (!saved && o->writes_junit && r->has_database && (r->test || r->topology->n_checks)) {
-		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/junit.xml", r->dir.path);
-
-		saved = gn_run_save_junit(r, path, gn_now() - began, failure, why);
-	}
-	return saved && status >= 0 ? saved : status;
 }
 
 static int check_test_node(const struct gn_run *r, struct gn_err *err)
@@ -209,54 +154,10 @@ static int run_in_directory(struct gn_run *r, struct gn_err *err)
 
 		if (status == 0 && shown < 0)
 			status = shown;
-		status = report_commands(r, status, err);
+		status = gn_run_report_commands(r, status, err);
 	}
 	gn_log_set_file(-1);
 	return status;
-}
-
-/* Print the end of the output of the node that failed during startup. */
-static void show_output(const struct gn_run *r, struct gn_err *last_line)
-{
-	enum { SHOWN = 2000 };
-	const char *node = r->topology->nodes[r->failed_node].name;
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/nodes/%s/output", r->dir.path, node);
-	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	char text[SHOWN + 1];
-	const off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
-	const ssize_t got = size > 0 ? pread(fd, text, SHOWN, GN_MAX(size - SHOWN, (off_t)0)) : 0;
-
-	if (got <= 0)
-		return;
-	text[got] = '\0';
-	char *line = size > SHOWN ? strchr(text, '\n') : text;
-
-	fprintf(stderr, "last output of node %s:\n", node);
-	for (char *rest = line, *next; (next = strsep(&rest, "\n"));) {
-		gn_make_printable(next);
-		if (!*next)
-			continue;
-		fprintf(stderr, "  %s\n", next);
-		gn_fail(last_line, 0, "%s", next);
-	}
-}
-
-/* Keep the logs of a run that has no result, unless it failed before it did anything. @err has the cause if
- * @status is negative; the caller shows it. */
-static void end_failed_start(const struct gn_run *r, const struct gn_live_options *o, int status,
-			     const struct gn_err *err)
-{
-	if (r->failed_node < r->topology->n_nodes)
-		show_output(r, o->last_line);
-	if (!*r->phase) {
-		gn_result_dir_remove(&r->dir);
-		return;
-	}
-	if (status < 0)
-		dprintf(r->dir.log_fd, "gossipnet: %s\n", err->text);
-	gn_result_dir_keep_logs(&r->dir, status < 0 ? err->text : r->last_error.text);
-	if (!o->wanted.quiet)
-		gn_log(GN_LOG_INFO, "the run did not start; its logs are in %s", r->dir.shown);
 }
 
 /* Apply --keep-data to a run that ends with @status, or point out that its node data is large. */
@@ -303,7 +204,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	if (r == 0)
 		r = gn_result_dir_create(&run.dir, t, o->output, gn_topology_resolved(t), err);
 	if (r < 0)
-		return report_junit(&run, o, began, r, err);
+		return gn_run_report_junit(&run, o, began, r, err);
 	if (o->on_directory)
 		o->on_directory(o->context, run.dir.path);
 	if (!o->wanted.quiet)
@@ -312,10 +213,10 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 	struct gn_cleaner guard GN_UNUSED = gn_result_dir_guard(run.dir.path, run.opening.has_foreign_files);
 
 	r = run_in_directory(&run, err);
-	r = report_junit(&run, o, began, r, err);
-	r = report_checks(&run, r, o->grades, err);
+	r = gn_run_report_junit(&run, o, began, r, err);
+	r = gn_run_report_checks(&run, r, o->grades, err);
 	if (r != 0 && !run.has_database)
-		end_failed_start(&run, o, r, err);
+		gn_run_end_failed_start(&run, o, r, err);
 	if (r > 0)
 		gn_fail(err, r, "%s", run.last_error.text);
 	settle_node_data(&run, o->keep_data, r);

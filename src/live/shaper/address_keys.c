@@ -58,14 +58,6 @@ void gn_address_keys_list(struct gn_address_keys *a, const struct gn_topology *t
 	}
 }
 
-bool gn_has_nat(const struct gn_topology *t)
-{
-	for (uint32_t k = 0; t->ethernet && k < t->ethernet->n_interfaces; k++)
-		if (t->ethernet->interfaces[k].masquerade || t->ethernet->interfaces[k].n_forwards)
-			return true;
-	return false;
-}
-
 void gn_address_keys_done(struct gn_address_keys *a)
 {
 	free(a->keys);

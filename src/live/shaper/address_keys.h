@@ -23,8 +23,6 @@ struct gn_address_keys {
 void gn_address_keys_list(struct gn_address_keys *a, const struct gn_topology *t);
 void gn_address_keys_done(struct gn_address_keys *a);
 
-bool gn_has_nat(const struct gn_topology *t);
-
 /* A hash table of fixed capacity from addresses to numbers, for the lookups that each packet needs. */
 struct gn_address_map {
 	struct gn_address_entry *entries;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* Assembles, loads and controls the eBPF programs at the ends of every link, which drop the packets that a
+ * fault blocks and stamp gossip datagrams with their send time. */
 #include "live/shaper/cut.h"
 
 #include <arpa/inet.h>

@@ -7,9 +7,9 @@
 
 #include "live/net/firewall.h"
 #include "live/net/rstp.h"
-#include "live/shaper/address_keys.h"
 #include "live/uml/guest_init.h"
 #include "topo/disk.h"
+#include "topo/ethernet.h"
 #include "util/library.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"

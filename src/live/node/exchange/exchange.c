@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* The life cycle of an exchange, which all transports share: its start, its deadline, the safe reuse of a
+ * connection, and the recording of its reply or failure. */
 #include "live/node/exchange/exchange.h"
 
 #include <linux/tcp.h>

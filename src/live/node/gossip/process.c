@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+/* The startup of a gossip process: it enters its node, opens its sockets, drops its privileges and waits for
+ * time zero. loop.c then runs the protocol. */
 #include "live/node/gossip/process.h"
 
 #include <arpa/inet.h>

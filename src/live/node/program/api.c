@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The server of the node API, gossipnet-api(7): the JSON requests that a program sends to its node. The
- * gossip process has no privileges and cannot accept connections, so the supervisor does, and forwards
- * requests to it over the IPC socket.
- */
+/* The server of the node API, gossipnet-api(7): it answers the JSON requests that a program sends to its
+ * node, and notifies subscribers of events, data and membership changes. The gossip process has no privileges
+ * and cannot accept connections, so the supervisor does, and talks to it over the IPC socket. */
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>

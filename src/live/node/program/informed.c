@@ -8,6 +8,7 @@
 
 #include "live/node/program/supervisor.h"
 #include "live/node/program/maelstrom.h"
+#include "util/spawn.h"
 
 enum {
 	PREVIEW_CONTEXT = 256, /* bytes of an unfinished line that are searched again when it grows */

@@ -1,19 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* The process type of programs (struct gn_process_type), through which the main process controls their
- * supervisors and looks after the nodes' directories. */
+ * supervisors and judges their exits. */
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 
 #include "live/node/enter.h"
 #include "live/node/mounts.h"
 #include "live/node/program/process.h"
 #include "live/node/shm.h"
-#include "topo/check.h"
 #include "util/compat.h"
 
 /* Maximum wait for a supervisor to confirm that it has paused or resumed its node's processes. */
@@ -24,63 +20,13 @@ static bool runs_in(const struct gn_topology *t, uint32_t node)
 	return t->nodes[node].program != NULL;
 }
 
-bool gn_needs_node_dirs(const struct gn_topology *t)
-{
-	return gn_has_programs(t) || t->n_commands || t->n_clients || gn_any_check_pings(t);
-}
-
-int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_err *err)
-{
-	enum { RESERVE = 1 << 20 }; /* a file system refuses writes a little before its last block */
-	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", result_dir);
-	struct statfs fs;
-
-	if (statfs(nodes, &fs) < 0 || !fs.f_blocks)
-		return 0;
-	const uint64_t reserve = GN_MIN(RESERVE / (uint64_t)fs.f_bsize, (uint64_t)fs.f_blocks / 16);
-
-	if (fs.f_bavail > reserve && (fs.f_ffree || !fs.f_files))
-		return 0;
-	return gn_fail(
-		err, -ENOSPC,
-		"the disk for the nodes' files is full, so files and output in %s may be cut short; %s",
-		nodes,
-		is_guest && fs.f_type == TMPFS_MAGIC
-			? "install e2fsprogs, and choose a directory on a Linux file system with -o"
-			: "free some space, or choose another directory with -o");
-}
-
-/* Remove the mount points and sockets that were only needed during the run. The program, or an agent, may
- * have put a symbolic link in the place of bin. */
-static void clean_up(const struct gn_program_common *c)
-{
-	const struct gn_topology *t = c->setting.topology;
-	const int flags = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
-
-	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		GN_CLEANUP(gn_free_p)
-		char *path = gn_exec_settings(t, v) || t->n_clients
-				     ? gn_format("%s/nodes/%s/run", c->setting.result_dir, t->nodes[v].name)
-				     : NULL;
-		GN_CLEANUP(gn_close_p) int run = path ? open(path, flags) : -1;
-
-		if (run < 0)
-			continue;
-		GN_CLEANUP(gn_close_p) int bin = openat(run, basename(GN_PROGRAM_OWN_BIN), flags);
-
-		if (bin >= 0 && unlinkat(bin, "gossipnet", 0) == 0)
-			unlinkat(run, basename(GN_PROGRAM_OWN_BIN), AT_REMOVEDIR);
-		unlinkat(run, basename(GN_API_SOCKET), 0); /* a killed supervisor leaves it behind */
-	}
-}
-
 static void close_common(void *common)
 {
 	struct gn_program_common *c = common;
 
 	if (!c)
 		return;
-	clean_up(c);
+	gn_node_dirs_clean_up(c);
 	gn_shm_close();
 	gn_close_p(&c->hosts);
 	gn_close_p(&c->begun[0]);

@@ -6,6 +6,7 @@
 #include "config/units.h"
 #include "live/node/program/health.h"
 #include "live/node/program/supervisor.h"
+#include "util/spawn.h"
 
 #define COMPLETION_TIMEOUT (300 * GN_SEC) /* default of ready.timeout for a program that must complete */
 #define CRASH_LOOP_WAIT	   (10 * GN_SEC)  /* for a restarting container whose health no program awaits */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The life cycle of the program supervisor: it enters the node, then starts, restarts, pauses and stops the
- * program. */
+ * program, and logs whether each exit was a crash or a failure. */
 #include "live/node/program/supervisor.h"
 
 #include <fcntl.h>
@@ -49,16 +49,6 @@ void gn_supervisor_fail(struct gn_supervisor *s, const char *fmt, ...)
 		vsnprintf(c->failure, sizeof(c->failure), fmt, ap);
 	va_end(ap);
 	s->result = EXIT_FAILURE;
-}
-
-const char *gn_status_text(int status, char buf[GN_STATUS_TEXT])
-{
-	if (WIFSIGNALED(status))
-		snprintf(buf, GN_STATUS_TEXT, "by signal %d (%s)", WTERMSIG(status),
-			 strsignal(WTERMSIG(status)));
-	else
-		snprintf(buf, GN_STATUS_TEXT, "with status %d", WEXITSTATUS(status));
-	return buf;
 }
 
 /* ---- starting and stopping ---- */

@@ -91,11 +91,6 @@ void gn_supervisor_log(struct gn_supervisor *s, const char *fmt, ...) GN_PRINTF(
 /* Mark the supervised node as failed, with a printf-style error message. Only the first message is kept. */
 void gn_supervisor_fail(struct gn_supervisor *s, const char *fmt, ...) GN_PRINTF(2, 3);
 
-enum { GN_STATUS_TEXT = 100 };
-
-/* Format a wait() status in @buf as "with status 3" or "by signal 9 (Killed)". */
-const char *gn_status_text(int status, char buf[GN_STATUS_TEXT]);
-
 /* If a fault has paused the node, rearm the expired @timer so that it fires again later. Return: whether
  * the node is paused, in which case the caller should skip the timer's work. */
 bool gn_supervisor_defer_if_paused(struct gn_supervisor *s, struct gn_timer *timer);

@@ -5,7 +5,6 @@
 
 #include <sched.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -70,16 +69,6 @@ int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn
 	if (r == 0 && has_one_user && (geteuid() != ret_user->uid || getegid() != ret_user->gid))
 		r = gn_user_namespace_rename(ret_user->uid, ret_user->gid, err);
 	return r;
-}
-
-int gn_die_with_parent_fd(int parent, struct gn_err *err)
-{
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) < 0)
-		return gn_fail(err, -errno, "cannot set the parent death signal: %m");
-	return gn_wait_for(parent, POLLIN, 0)
-		       ? gn_fail(err, -ESRCH,
-				 "cannot start the node's process because the parent process has exited")
-		       : 0;
 }
 
 /* Keep only the PATH entries that this user can search. Otherwise a missing command fails with EACCES

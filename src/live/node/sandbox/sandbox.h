@@ -17,10 +17,6 @@
 int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn_enter *e, const char *result,
 		     struct gn_program_user *ret_user, int *ret_dir, struct gn_err *err);
 
-/* Get SIGKILL when the parent dies. @parent is its pidfd, because getppid() does not work across PID
- * namespaces. Call this after any change of the user, which clears the setting. */
-int gn_die_with_parent_fd(int parent, struct gn_err *err);
-
 /*
  * Start the command line @words inside the sandbox of @node, detached from the terminal and in a new process
  * group. @stdio selects its standard input, output and error, as in struct gn_spawn_options. If the command's

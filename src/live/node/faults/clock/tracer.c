@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+/* Applies clock faults with ptrace(2), where the machine allows it: a program is launched so that its
+ * execve() is traced, each new executable gets our vDSO, and each timed call gets its converted arguments.
+ * tracer.h has the design. */
 #include "live/node/faults/clock/tracer.h"
 
 #include <dlfcn.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The faults `flip-bit` and `truncate`. */
+/* Corrupts a file for the fault `flip-bit` or `truncate`: chooses the file and offset, and makes the damage
+ * durable. */
 #include <fcntl.h>
 #include <sys/file.h>
 

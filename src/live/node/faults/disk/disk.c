@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+/* Serves each call that the filter of disk faults has stopped: counts it for the triggers, delays or fails it
+ * as the node's faults demand, and has it recorded for power losses. The same server times the write-back of
+ * mapped files, whose stores make no call. */
 #include "live/node/faults/disk/disk.h"
 
 #include <fcntl.h>

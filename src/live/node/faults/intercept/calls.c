@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Inspects the arguments and files of a system call that filter.c has stopped. A process that cannot be
- * inspected is reported to the main process. */
+/* Inspects a system call that filter.c has stopped: the memory, files and paths that its arguments name, and
+ * what it will write. */
 #include "live/node/faults/intercept/calls.h"
 
 #include <fcntl.h>
@@ -19,15 +19,6 @@
 
 #define WRITE_MAX     0x7ffff000 /* bytes that Linux transfers in one call */
 #define PIPE_CAPACITY 65536	 /* unless the program has changed it */
-
-void gn_intercept_report(struct gn_intercept_settings *settings, const struct gn_err *reason)
-{
-	if (atomic_exchange(&settings->failure_claimed, 1))
-		return;
-	snprintf(settings->failure, sizeof(settings->failure), "%.*s", (int)sizeof(settings->failure) - 1,
-		 reason->text);
-	settings->failed = 1;
-}
 
 /* ---- memory ---- */
 

@@ -163,4 +163,11 @@ bool gn_has_attribute(int fd, int wanted);
 bool gn_call_is_synchronous(const struct gn_call *c, struct gn_fd_state file);
 
 /* Tell the main process that a fault has no effect on a process. Only the first @reason is kept. */
-void gn_intercept_report(struct gn_intercept_settings *settings, const struct gn_err *reason);
+static inline void gn_intercept_report(struct gn_intercept_settings *settings, const struct gn_err *reason)
+{
+	if (atomic_exchange(&settings->failure_claimed, 1))
+		return;
+	snprintf(settings->failure, sizeof(settings->failure), "%.*s", (int)sizeof(settings->failure) - 1,
+		 reason->text);
+	settings->failed = 1;
+}

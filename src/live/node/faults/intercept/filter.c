@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The seccomp filter of clock and disk faults, which stops a program's system calls and identifies their
- * types. */
+ * types, including that of each operation in a batch of kernel AIO. */
 #include <fcntl.h>
 #include <linux/aio_abi.h>
 #include <linux/fs.h>
