@@ -119,3 +119,10 @@ int gn_root_open_exactly(int root, const char *path, int flags)
 {
 	return open_in_root(root, path, flags, RESOLVE_NO_SYMLINKS);
 }
+
+uint64_t gn_mount_id(int dir, const char *path)
+{
+	struct statx st;
+
+	return statx(dir, path, AT_EMPTY_PATH, STATX_MNT_ID, &st) == 0 ? st.stx_mnt_id : 0;
+}

@@ -3,6 +3,8 @@
  * See open_tree(2), fsmount(2) and openat2(2). */
 #pragma once
 
+#include <stdint.h>
+
 #include "util/compat.h"
 
 /* Clone the file or directory @path as a detached bind mount. Return: its descriptor or -errno. */
@@ -36,3 +38,6 @@ int gn_root_open(int root, const char *path, int flags);
 
 /* Likewise, but fail at any symbolic link. */
 int gn_root_open_exactly(int root, const char *path, int flags);
+
+/* Return the ID of the mount that contains @path, or 0. */
+uint64_t gn_mount_id(int dir, const char *path);

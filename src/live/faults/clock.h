@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes the fault `clock`: sums a node's active steps and drifts, and publishes them in the settings that
- * live/node/faults/clock applies. */
+/* Executes the fault `clock`: checks that it reaches a node's processes, sums the active steps and drifts,
+ * publishes them in the settings that live/node/faults/clock applies, and records as gaps what they miss. */
 #pragma once
 
 #include "live/faults/injector.h"

@@ -51,6 +51,23 @@ static int write_drops(struct gn_live_faults *c, struct gn_err *err)
 	return 0;
 }
 
+static void record_idle_drops(struct gn_live_faults *c)
+{
+	const struct gn_topology *t = c->o.topology;
+
+	for (uint32_t m = 0; c->has_dropped_next && m < t->gossip.n_members; m++) {
+		const struct gn_slice *own = gn_shared_slice(&c->o.nodes->shared, m);
+		const uint32_t node = t->gossip.members[m];
+
+		if (!own->orders.drop_next || own->counters.ignored)
+			continue;
+		GN_CLEANUP(gn_free_p) char *subject = gn_format("drop-next %s", t->nodes[node].name);
+
+		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_IDLE_NETWORK_FAULT, GN_GAP_UNTIMED, node,
+							  .subject = subject });
+	}
+}
+
 /* Record the actions that are still queued, and those that wait for a command. */
 static void record_unreached(struct gn_live_faults *c)
 {
@@ -100,5 +117,9 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 	record_unpublished(c);
 	warn_of_late_faults(c);
 	record_unreached(c);
-	return write_drops(c, err) ?: gn_faults_write_packets(c, err);
+	const int r = write_drops(c, err);
+	if (r)
+		return r;
+	record_idle_drops(c);
+	return gn_faults_write_packets(c, err);
 }

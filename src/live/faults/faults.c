@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The queue of scheduled and manual actions, which decides what is executed and when. */
+/* The queue of the fault injector, which decides what is executed and when. It takes scheduled and manual
+ * actions, postpones those that wait for a selector or a roll, and has restarts prepared ahead of their
+ * time. The injector is created and freed with it. */
 #include <math.h>
 
 #include "live/faults/clock.h"

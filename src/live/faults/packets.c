@@ -267,28 +267,10 @@ static void record_gap(struct gn_live_faults *c, const struct gn_packet_watch *w
 	gn_store_gap(c->o.store, gap);
 }
 
-static void record_idle_drops(struct gn_live_faults *c)
-{
-	const struct gn_topology *t = c->o.topology;
-
-	for (uint32_t m = 0; c->has_dropped_next && m < t->gossip.n_members; m++) {
-		const struct gn_slice *own = gn_shared_slice(&c->o.nodes->shared, m);
-		const uint32_t node = t->gossip.members[m];
-
-		if (!own->orders.drop_next || own->counters.ignored)
-			continue;
-		GN_CLEANUP(gn_free_p) char *subject = gn_format("drop-next %s", t->nodes[node].name);
-
-		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_IDLE_NETWORK_FAULT, GN_GAP_UNTIMED, node,
-							  .subject = subject });
-	}
-}
-
 int gn_faults_write_packets(struct gn_live_faults *c, struct gn_err *err)
 {
 	const int r = c->packets.n ? read_counters(c, true, err) : 0;
 
-	record_idle_drops(c);
 	for (size_t i = 0; r == 0 && i < c->packets.n; i++) {
 		const struct gn_packet_watch *w = &c->packets.all[i];
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The steps of disk faults in a live run, which keep the real disks (live/disks) and record the nodes' syncs.
- * live/faults/disk.h and live/faults/files.h execute the faults. */
+/* The steps of disk faults in a live run, from the checks of the kernel and the creation of the real disks
+ * (live/disks) to the record of the nodes' syncs. live/faults/disk.h and live/faults/files.h execute the
+ * faults. */
 #include <string.h>
 #include <sys/prctl.h>
 

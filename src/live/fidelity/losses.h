@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Checks the accuracy of the emulated packet loss: compares the loss on the links with the configured
- * loss, and detects loss outside the links. The data comes from the counters of all netem qdiscs at the
- * end of a run.
- */
+/* Accounts for the packets that a run has lost: reads and stores the links' counters, compares their loss
+ * with the configured loss, and detects loss outside the links. The data comes from the counters of all
+ * netem qdiscs at the end of a run. */
 #pragma once
 
 #include "live/fidelity/verdict.h"

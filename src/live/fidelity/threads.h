@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the scheduler's statistics of a tree of processes and their threads from /proc. */
+/* Reads what a tree of processes and their threads has used, from /proc and the CPU clocks: CPU time, time
+ * spent waiting for a CPU, and resident memory. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The mapping from the switches of a topology to Linux bridges, with their ports and forwarding entries.
- * It is computed before the network is built, without system calls.
+ * The mapping from the switches of a topology to Linux bridges, with their ports, their forwarding
+ * entries, and the names and MAC addresses of the interfaces. It is computed before the network is built,
+ * without system calls.
  *
  * A switch with at most GN_UNSPLIT_PORTS links is one bridge. A larger switch is split into a core bridge,
  * which has the uplink toward the root of the LAN's spanning tree, and leaf bridges with all other links.

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Building the hosts and routers of a topology with `lan: ethernet`. */
+/* Building the hosts and routers of a topology with `lan: ethernet`: their ports, virtual devices,
+ * addresses and routing, and permanent neighbor entries if the kernel's table is too small. */
 #include <linux/rtnetlink.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The tc filters at link ends, for fault injection, shared rates and the fast path of large switches. */
+/* Attaches the tc filters at link ends, for fault injection, shared rates, the fast path of large switches
+ * and the bypasses of the userspace shaper. */
 #include "live/net/builder.h"
 #include "live/net/rstp.h"
 #include "live/shaper/hooks.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Configures Open vSwitch for the switches that run RSTP, and connects their links to it; see rstp.h and
- * ovs-vswitchd.conf.db(5). */
+/* Brings up the switches that run RSTP: configures Open vSwitch, connects their links to it, and tells
+ * when their ports have settled; see rstp.h and ovs-vswitchd.conf.db(5). */
 #include "live/net/builder.h"
 #include "live/net/daemons/ovs.h"
 #include "live/net/rstp.h"

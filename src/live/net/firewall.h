@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Firewall and NAT rules for the topology keys `masquerade`, `forward` and `drop`. Legacy iptables is tried
- * first, because the guest kernel has nf_tables only for bridges. Its nftables variant is the alternative:
- * the kernel loads those modules on demand, even for an ordinary user, whereas ip_tables and ip6_tables take
- * modprobe. */
+/* Loads the firewall and NAT rules for the topology keys `masquerade`, `forward` and `drop` with iptables,
+ * and checks beforehand that the machine can do so. Legacy iptables is tried first, because the guest
+ * kernel has nf_tables only for bridges. Its nftables variant is the alternative: the kernel loads those
+ * modules on demand, even for an ordinary user, whereas ip_tables and ip6_tables take modprobe. */
 #pragma once
 
 #include "topo/ethernet.h"

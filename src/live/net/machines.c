@@ -1,40 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Keeps the parts of a network that spans several machines consistent with each other. */
+/* Keeps the parts of a network that spans several machines in step: the agents wait for each other, and
+ * pass on changes of carriers and spanning trees. */
 #include "live/net/state.h"
 #include "live/net/tree_watch.h"
-
-static bool spans_machines(const struct gn_topology *t)
-{
-	for (uint32_t v = 1; t->placement && v < t->n_nodes; v++)
-		if (t->placement->machine_of[v] != t->placement->machine_of[0])
-			return true;
-	return false;
-}
-
-/* An agent takes the DHCP addresses of other machines' nodes from the plan, for its DNS servers and for the
- * peers of a reset. */
-int gn_network_check_placement(const struct gn_topology *t, struct gn_err *err)
-{
-	if (!t->ethernet || !t->ethernet->untuned || !spans_machines(t))
-		return 0;
-	for (const struct gn_interface *i = NULL; (i = gn_next_interface(t, i));)
-		if (i->dhcp_client)
-			return gn_fail(
-				err, -EINVAL,
-				"node %s: with `tuned: false`, the other machines cannot know its DHCP "
-				"address; remove `tuned: false`, or run on one machine",
-				t->nodes[i->node].name);
-	return 0;
-}
-
-struct gn_network *gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper)
-{
-	struct gn_network *net = gn_network_new(t);
-
-	shaper->netns = &net->netns;
-	net->shaper = shaper;
-	return net;
-}
 
 int gn_network_await_agents(const struct gn_network *net, struct gn_err *err)
 {

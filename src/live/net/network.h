@@ -112,9 +112,6 @@ struct gn_build_options {
 int gn_network_build(const struct gn_topology *t, const struct gn_build_options *o, struct gn_network **ret,
 		     struct gn_err *err);
 
-/* Check that the network of @t can work with its placement. Return: 0, or -EINVAL with the remedy. */
-int gn_network_check_placement(const struct gn_topology *t, struct gn_err *err);
-
 /* Create the network of a coordinator, which has no kernel objects. The network takes over @shaper. */
 struct gn_network *gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper);
 struct gn_network *gn_network_free(struct gn_network *net);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Operations on a network that has been built, most of which are passed on to its shaper. */
+/* The handle of a network, struct gn_network: its lifetime, access to its namespaces, and the operations
+ * on its links, which it passes on to its shaper. */
 #include "live/net/state.h"
 
 #include <string.h>
@@ -14,6 +15,15 @@ struct gn_network *gn_network_new(const struct gn_topology *t)
 	net->netns.nodes = gn_alloc(t->n_nodes, sizeof(*net->netns.nodes));
 	for (uint32_t i = 0; i < t->n_nodes; i++)
 		net->netns.nodes[i] = -1;
+	return net;
+}
+
+struct gn_network *gn_network_of_coordinator(const struct gn_topology *t, struct gn_shaper *shaper)
+{
+	struct gn_network *net = gn_network_new(t);
+
+	shaper->netns = &net->netns;
+	net->shaper = shaper;
 	return net;
 }
 

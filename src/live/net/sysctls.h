@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Applies the sysctls of individual nodes, and reports where the kernel denies a node its settings. The
- * defaults of all nodes are in live/netlink/namespace.c. */
+/* Applies the sysctls of individual nodes to their network namespaces and to new IPC namespaces, and
+ * reports where the kernel denies a node a setting, such as its congestion control. The defaults of all
+ * nodes are in live/netlink/namespace.c. */
 #pragma once
 
 #include "live/net/network.h"

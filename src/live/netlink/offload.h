@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * Disables segmentation offloads (GSO, TSO, GRO). These offloads merge many packets into one of up to 64
- * KB, which netem would drop and count as a single packet. They are disabled on every interface of an
- * emulated network, even on links without netem: such a link may get netem later, and could pass merged
- * packets on to a link that has it.
- */
+/* Disables the offloads of an interface: checksums where Open vSwitch needs that, and segmentation (GSO,
+ * TSO, GRO). The latter merge many packets into one of up to 64 KB, which netem would drop and count
+ * as a single packet. They are disabled on every interface of an emulated network, even on links without
+ * netem: such a link may get netem later, and could pass merged packets on to a link that has it. */
 #pragma once
 
 #include "util/err.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The steps by which a process enters a named node in order to execute a command there. */
+/* The steps of executing a command in a node: finding the node by its name, entering its namespaces, and
+ * the exec itself. */
 #pragma once
 
 #include "live/node/name_files.h"

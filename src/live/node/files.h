@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Per-node files: the copies that the topology key `files:` asks for, and an /etc/passwd and /etc/group that
- * have entries for the program's user. */
+/* Writes and mounts the files that a node has in place of the machine's: the copies that the topology key
+ * `files:` asks for, and an /etc/passwd and /etc/group that have entries for the program's user. */
 #pragma once
 
 #include "live/node/user.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The file system of a program in a node: the machine's files, read-only except for the `writable` paths,
- * plus private directories such as /tmp and /run, which are stored in the result directory. */
+/* The layout and the mounts of a program's file system: the machine's files, read-only except for the
+ * `writable` paths, plus private directories such as /tmp and /run, which are stored in the result
+ * directory or on a real disk. Files in /etc that are links into the covered directories stay visible. */
 #pragma once
 
 #include <sys/types.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The names of a node: generated versions of /etc/hosts, hostname, machine-id, resolv.conf, host.conf and
- * nsswitch.conf. */
+/* Gives a node its names: sets its host name, and generates and mounts its /etc/hosts, hostname,
+ * machine-id, resolv.conf, host.conf and nsswitch.conf. */
 #pragma once
 
 #include <limits.h>

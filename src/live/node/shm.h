@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The /dev/shm of the nodes that run no container. It is a tmpfs, as on a machine: InnoDB, for example, takes
- * a file on the device of /dev/shm for persistent memory. One tmpfs has a directory for each node. It is
- * mounted in a mount namespace that the main process holds, so it outlives a node's processes but not the
- * run. That namespace also holds the real disks.
- */
+/* The /dev/shm of the nodes that run no container, from its creation until it is saved in the result. It
+ * is a tmpfs, as on a machine: InnoDB, for example, takes a file on the device of /dev/shm for persistent
+ * memory. One tmpfs has a directory for each node. It is mounted in a mount namespace that the main
+ * process holds, so it outlives a node's processes but not the run. That namespace also holds the real
+ * disks. */
 #pragma once
 
 #include "topo/topology.h"

@@ -13,6 +13,7 @@
 #include "live/process/cgroups.h"
 #include "live/roles/roles.h"
 #include "store/node_data.h"
+#include "topo/ethernet.h"
 #include "topo/load/load.h"
 #include "topo/load/warnings.h"
 #include "util/user_namespace.h"
@@ -42,12 +43,36 @@ int gn_live_prepare(const struct gn_topology *t, const char *kernel, const char 
 	return r < 0 ? r : gn_capacity_reserve(t, ret, err);
 }
 
+static bool spans_machines(const struct gn_topology *t)
+{
+	for (uint32_t v = 1; t->placement && v < t->n_nodes; v++)
+		if (t->placement->machine_of[v] != t->placement->machine_of[0])
+			return true;
+	return false;
+}
+
+/* An agent takes the DHCP addresses of other machines' nodes from the plan, for its DNS servers and for the
+ * peers of a reset. */
+static int check_placement(const struct gn_topology *t, struct gn_err *err)
+{
+	if (!t->ethernet || !t->ethernet->untuned || !spans_machines(t))
+		return 0;
+	for (const struct gn_interface *i = NULL; (i = gn_next_interface(t, i));)
+		if (i->dhcp_client)
+			return gn_fail(
+				err, -EINVAL,
+				"node %s: with `tuned: false`, the other machines cannot know its DHCP "
+				"address; remove `tuned: false`, or run on one machine",
+				t->nodes[i->node].name);
+	return 0;
+}
+
 static int prepare_coordinator(struct gn_run *r, struct gn_err *err)
 {
 	r->environment = (struct gn_environment){ .shaper = GN_SHAPER_USER,
 						  .shares_page_cache = true,
 						  .reason = "the run is distributed" };
-	return gn_network_check_placement(r->topology, err);
+	return check_placement(r->topology, err);
 }
 
 /* ---- the run command ---- */

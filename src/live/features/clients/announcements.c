@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Tells the clients with a target such as {state: leader} which nodes are in that state. In a distributed
- * run, the coordinator knows the states, and the agents have the clients. */
+/* Tells the clients with a target such as {state: leader} which nodes are in that state, and records a gap
+ * if none ever was. In a distributed run, the coordinator knows the states, and the agents have the
+ * clients. */
 #include <string.h>
 
 #include "live/features/clients/clients.h"

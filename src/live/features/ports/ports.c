@@ -17,11 +17,10 @@
 #include <sys/wait.h>
 
 #include "live/control/control.h"
-#include "live/control/test_command.h"
 #include "live/features/ports/forwarder.h"
+#include "live/features/ports/variables.h"
 #include "live/phases/emulation.h"
 #include "topo/networks.h"
-#include "topo/published_ports.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
 #include "util/privileges.h"
@@ -355,49 +354,7 @@ static pid_t start_process(struct gn_ports *p, const struct gn_network *net, int
 	_exit(EXIT_FAILURE);
 }
 
-/* ---- telling the user and the test command ---- */
-
-/* A command in a node gets the addresses within the network, so that one suite works in both places. */
-static void export_port(const struct gn_test_command *c, const char *node, const struct gn_published_port *p)
-{
-	GN_CLEANUP(gn_free_p)
-	char *host = gn_strdup(c->node ? node : p->address.family ? GN_IP(&p->address) : "127.0.0.1");
-	GN_CLEANUP(gn_free_p) char *port = gn_format("%u", c->node ? p->port : p->host_port);
-	GN_CLEANUP(gn_free_p) char *address = gn_format(strchr(host, ':') ? "[%s]:%s" : "%s:%s", host, port);
-	const char *const parts[][2] = { { "HOST", host }, { "PORT", port }, { "ADDR", address } };
-
-	for (size_t i = 0; i < GN_ARRAY_LEN(parts); i++) {
-		GN_CLEANUP(gn_free_p)
-		char *name =
-			gn_format("GOSSIPNET_%s_%s_%u%s", parts[i][0], node, p->port, p->udp ? "_UDP" : "");
-
-		gn_test_command_export(c, name, parts[i][1]);
-	}
-}
-
-static bool share_variables(const char *a, const char *b)
-{
-	while (*a && *b && gn_variable_char(*a) == gn_variable_char(*b))
-		a++, b++;
-	return !*a && !*b;
-}
-
-static void export_ports(const struct gn_test_command *c, const struct gn_topology *t,
-			 const struct gn_published_ports *ports)
-{
-	for (uint32_t i = 0; i < ports->n; i++) {
-		const struct gn_published_port *p = &ports->all[i];
-		const char *name = t->nodes[p->node].name;
-
-		export_port(c, name, p);
-		for (const struct gn_published_port *q = ports->all; q < p; q++)
-			if (q->port == p->port && q->udp == p->udp && q->node != p->node &&
-			    share_variables(name, t->nodes[q->node].name))
-				gn_log(GN_LOG_WARNING,
-				       "the variables for port %u of %s replace those of %s; rename one of the nodes",
-				       p->port, name, t->nodes[q->node].name);
-	}
-}
+/* ---- telling the user ---- */
 
 static void log_line(struct gn_ports *p, const char *line)
 {
@@ -457,7 +414,7 @@ static void announce(struct gn_feature *f)
 		f->e->support.bypasses = p->bypasses;
 		gn_control_add_ports(o->server, p->text);
 		if (o->test)
-			export_ports(o->test, f->t, &p->bound);
+			gn_ports_export(o->test, f->t, &p->bound);
 	}
 }
 

@@ -155,29 +155,6 @@ uint32_t gn_header_ring_mark(struct gn_header_ring *r)
 	return stats.tp_drops;
 }
 
-/* Queue the event that a segment shows, if there is one. @sent is a time of CLOCK_REALTIME. */
-static void add_segment(struct gn_sampler_memory *m, const struct gn_tcp_segment *s, gn_time sent)
-{
-	static struct gn_tcp_events events;
-	const enum gn_tcp_event event = gn_tcp_events_add(&events, s, sent);
-
-	if (!event || !m->start)
-		return;
-	const int64_t t = (int64_t)(sent - gn_wall_now() + gn_now() - m->start);
-	const uint64_t n = m->connections_queued;
-	struct gn_connection_row *oldest = &m->connections[n % GN_CONNECTION_ROWS];
-
-	if (t < 0)
-		return;
-	if (n - m->connections_taken >= GN_CONNECTION_ROWS ||
-	    (oldest->event && (gn_dur)t < oldest->t + GN_SEC)) {
-		m->connections_left_out++;
-		return;
-	}
-	*oldest = (struct gn_connection_row){ (gn_dur)t, s->src, s->dst, s->port, (uint16_t)event };
-	m->connections_queued++;
-}
-
 static void add_packet(struct gn_header_ring *r, const struct tpacket3_hdr *h,
 		       const struct gn_sampler_options *o, struct gn_flows *flows)
 {
@@ -200,7 +177,7 @@ static void add_packet(struct gn_header_ring *r, const struct tpacket3_hdr *h,
 							      .count = count });
 
 	if (segment.header)
-		add_segment(o->memory, &segment, h->tp_sec * GN_SEC + h->tp_nsec);
+		gn_sampler_add_segment(o->memory, &segment, h->tp_sec * GN_SEC + h->tp_nsec);
 }
 
 void gn_header_ring_read(struct gn_header_ring *r, uint64_t until, const struct gn_sampler_options *o,

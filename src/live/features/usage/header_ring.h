@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * A packet ring (TPACKET_V3) into which the kernel copies the headers of the packets that arrive at the far
- * ends in one namespace.
+ * Feeds the sampler with the packets that arrive at the far ends in one namespace, from a packet ring
+ * (TPACKET_V3) into which the kernel copies their headers.
  *
  * Of the ways to count traffic, this is the only one that an ordinary user has in every kernel that can run a
  * network: the guest kernel has no nf_tables hooks for IP, conntrack forgets short flows and reassembles

@@ -177,6 +177,28 @@ static void queue_flow(void *context, const struct gn_flow *flow)
 			     .t = s->sampled, .interval = s->sampled - s->flushed, .flow = *flow });
 }
 
+void gn_sampler_add_segment(struct gn_sampler_memory *m, const struct gn_tcp_segment *s, gn_time sent)
+{
+	static struct gn_tcp_events events;
+	const enum gn_tcp_event event = gn_tcp_events_add(&events, s, sent);
+
+	if (!event || !m->start)
+		return;
+	const int64_t t = (int64_t)(sent - gn_wall_now() + gn_now() - m->start);
+	const uint64_t n = m->connections_queued;
+	struct gn_connection_row *oldest = &m->connections[n % GN_CONNECTION_ROWS];
+
+	if (t < 0)
+		return;
+	if (n - m->connections_taken >= GN_CONNECTION_ROWS ||
+	    (oldest->event && (gn_dur)t < oldest->t + GN_SEC)) {
+		m->connections_left_out++;
+		return;
+	}
+	*oldest = (struct gn_connection_row){ (gn_dur)t, s->src, s->dst, s->port, (uint16_t)event };
+	m->connections_queued++;
+}
+
 static bool is_before_mark(const struct gn_header_ring *r)
 {
 	return r->read < r->marked;

@@ -85,5 +85,8 @@ struct gn_sampler_options {
 	bool in_guest;
 };
 
+/* Queue the event that a segment shows, if there is one. @sent is a time of CLOCK_REALTIME. */
+void gn_sampler_add_segment(struct gn_sampler_memory *m, const struct gn_tcp_segment *s, gn_time sent);
+
 /* Run the sampler in a new child process, until the run has ended or the socket closes. */
 _Noreturn void gn_sampler_run(const struct gn_sampler_options *o);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A private Open vSwitch instance: ovsdb-server, ovs-vswitchd and the JSON-RPC (RFC 7047) connections to
- * them. */
+/* A private Open vSwitch instance: starts ovsdb-server and ovs-vswitchd, and uses JSON-RPC (RFC 7047) to
+ * configure them, watch the states of their ports and flush their MAC tables. */
 #pragma once
 
 #include <jansson.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The DHCP client of a node: runs udhcpc, and applies the leases that its hook reports. */
+/* The DHCP client of a node: runs udhcpc, serves as the hook that reports its leases, and gives the node
+ * their address, gateway and name server. */
 #include "live/net/services/dhcp.h"
 
 #include <fcntl.h>

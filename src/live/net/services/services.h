@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * DHCP, DNS and OSPF in a live run of an Ethernet topology: starts their daemons, and applies DHCP leases as
- * they change. Time zero waits until the leases are assigned and the routes are known, so a capture shows the
- * earlier packets at negative times.
- */
+/* Runs DHCP, DNS and OSPF for an Ethernet topology: checks what their daemons require, starts them, and
+ * applies and records DHCP leases as they change. Time zero waits until the leases are assigned and the
+ * routes are known, so a capture shows the earlier packets at negative times. */
 #pragma once
 
 #include "live/net/network.h"

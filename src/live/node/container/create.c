@@ -165,7 +165,7 @@ static int prepare_faults(const struct gn_node *n, int settings, struct gn_err *
 /* Refuse a clock fault that cannot reach the program. The caller's root is the container's afterwards. */
 static int check_clock(const struct gn_stage *s, struct gn_err *err)
 {
-	char **command = gn_settings_read_list("/command"), **all = gn_settings_read_list("/environment");
+	char **command = gn_stage_read_list("/command"), **all = gn_stage_read_list("/environment");
 	struct gn_named_text path = { "PATH", "" };
 	glob_t found;
 
@@ -245,6 +245,14 @@ static int create_in_child(const void *context, struct gn_err *err)
 }
 
 /* ---- the main process ---- */
+
+const struct gn_node *gn_first_container(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
+		if (gn_container_of(t, v))
+			return &t->nodes[v];
+	return NULL;
+}
 
 static bool has_local_container(const struct gn_topology *t)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Chooses the mapping of user and group IDs with which images are unpacked and containers run. It must cover
- * every ID that a container will use, because a user namespace cannot get further IDs later. */
+/* Chooses the mapping of user and group IDs with which containers run, from their settings and the
+ * accounts in their images, and has the images loaded with it. It must cover every ID that a container
+ * will use, because a user namespace cannot get further IDs later. */
 #include <grp.h>
 #include <linux/magic.h>
 #include <pwd.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The images that this process has loaded. The processes of a run, and the runs of a study, inherit them. */
+/* Loads the images of a topology's containers, each only once, and keeps them for look-up. The processes
+ * of a run, and the runs of a study, inherit them. */
 #include "live/node/container/stage.h"
 
 static struct {
@@ -27,14 +28,6 @@ const struct gn_image *gn_container_image(const struct gn_program *program)
 	for (size_t i = 0; key && i < images.n; i++)
 		if (!strcmp(images.all[i].key, key))
 			return images.all[i].image;
-	return NULL;
-}
-
-const struct gn_node *gn_first_container(const struct gn_topology *t)
-{
-	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
-		if (gn_container_of(t, v))
-			return &t->nodes[v];
 	return NULL;
 }
 

@@ -177,8 +177,8 @@ static int read_settings(struct launcher *x, struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int fd = open("/process", O_RDONLY | O_CLOEXEC);
 
-	x->words = x->l->words ? (char **)x->l->words : gn_settings_read_list("/command");
-	x->environment = gn_settings_read_list(x->l->words ? "/variables" : "/environment");
+	x->words = x->l->words ? (char **)x->l->words : gn_stage_read_list("/command");
+	x->environment = gn_stage_read_list(x->l->words ? "/variables" : "/environment");
 	if (fd < 0 || read(fd, &x->p, sizeof(x->p)) != sizeof(x->p) || !x->words || !x->environment)
 		return gn_fail(err, -EIO, "cannot read the settings of the container");
 	if (join("/ns/uts") < 0 || join("/ns/ipc") < 0 || join("/ns/time") < 0 || join("/ns/cgroup") < 0)

@@ -53,7 +53,7 @@ static int upgrade_in_child(const void *context, struct gn_err *err)
 	r = gn_stage_reenter(&s, u->stage, err);
 	if (r < 0)
 		return r;
-	char **id = gn_settings_read_list("/image");
+	char **id = gn_stage_read_list("/image");
 
 	if (strcmp(id && *id ? *id : gn_container_image(u->t->nodes[u->node].program->original)->id,
 		   s.image->id))
@@ -66,19 +66,6 @@ int gn_container_upgrade(const struct gn_topology *t, uint32_t node, struct gn_e
 	GN_CLEANUP(gn_close_p) int stage = gn_container_open_stage(node, err);
 
 	return stage < 0 ? stage : gn_run_in_child(upgrade_in_child, &(struct task){ t, node, stage }, err);
-}
-
-bool gn_volume_is_shared(const struct gn_topology *t, uint32_t node, const struct gn_volume *volume)
-{
-	for (uint32_t v = 0; volume->type == GN_VOLUME_MANAGED && volume->source && v < t->n_nodes; v++) {
-		const struct gn_container *c = v == node ? NULL : gn_container_of(t, v);
-
-		for (uint32_t i = 0; c && i < c->n_volumes; i++)
-			if (c->volumes[i].type == GN_VOLUME_MANAGED && c->volumes[i].source &&
-			    !strcmp(c->volumes[i].source, volume->source))
-				return true;
-	}
-	return false;
 }
 
 static int wipe_stage(struct gn_stage *s, struct gn_err *err)

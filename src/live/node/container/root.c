@@ -68,7 +68,7 @@ static void add_host_conf(void)
 	GN_CLEANUP(gn_close_p) int etc = gn_root_make(root, "/etc", true);
 	GN_CLEANUP(gn_close_p)
 	int fd = openat(etc, "host.conf", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	char **text = fd < 0 ? NULL : gn_settings_read_list("/etc/host.conf");
+	char **text = fd < 0 ? NULL : gn_stage_read_list("/etc/host.conf");
 
 	if (text && *text)
 		dprintf(fd, "%s", *text);
@@ -309,7 +309,7 @@ static void mount_hierarchy(int top, const char *controllers)
  * point itself. A cgroup namespace serves both. Where it is forbidden, the machine's cgroups stay visible. */
 void gn_root_show_limits(const struct gn_stage *s)
 {
-	GN_CLEANUP(gn_free_p) char **own = gn_settings_read_list("/proc/self/cgroup");
+	GN_CLEANUP(gn_free_p) char **own = gn_stage_read_list("/proc/self/cgroup");
 	GN_CLEANUP(gn_free_p) char *name = gn_format("/node.%s\n", s->t->nodes[s->node].name);
 	GN_CLEANUP(gn_close_p) int root = open("/root", O_PATH | O_CLOEXEC);
 	GN_CLEANUP(gn_close_p) int old = gn_root_open(root, CGROUPS, O_PATH);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Combines the settings of a container with the defaults of its image, by the rules of Docker. */
+/* Determines what a container's processes start with, and stores it in the stage: the command line, user,
+ * environment and limits. The settings combine with the defaults of the image by the rules of Docker. */
 #include <grp.h>
 #include <pwd.h>
 
@@ -7,8 +8,6 @@
 #include "util/printable.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-
-enum { LIST_MAX = 64 << 20 }; /* bytes */
 
 /* ---- the command line ---- */
 
@@ -208,24 +207,6 @@ static int write_environment(const struct gn_stage *s, const char *path, bool ha
 	for (uint32_t i = 0; i < program->n_environment; i++)
 		write_variable(f, program->environment[i].name, program->environment[i].text);
 	return fclose(f) ? -errno : 0;
-}
-
-char **gn_settings_read_list(const char *path)
-{
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
-	GN_CLEANUP(gn_free_p) char *text = NULL;
-	size_t size, n = 0;
-
-	if (!f || gn_slurp(f, LIST_MAX, &text, &size) < 0)
-		return NULL;
-	for (size_t i = 0; i < size; i++)
-		n += !text[i];
-	char **list = gn_alloc(1, (n + 2) * sizeof(*list) + size + 1);
-	char *strings = memcpy(list + n + 2, text, size);
-
-	for (size_t i = 0, at = 0; at < size; at += strlen(strings + at) + 1)
-		list[i++] = strings + at;
-	return list;
 }
 
 /* ---- all settings ---- */

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The sources of a container's mounts: volumes in the result directory, paths of the machine, and texts. */
+/* Opens the sources of a container's mounts and attaches them to its stage, at first and again after a
+ * real disk has lost power. They are volumes in the result directory or on that disk, paths of the
+ * machine, and texts. */
 #include <dirent.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
@@ -51,6 +53,19 @@ static int open_own_dir(const struct gn_stage *s, int top)
 	GN_CLEANUP(gn_close_p) int node = open_dir(nodes, s->t->nodes[s->node].name, 0755);
 
 	return open_dir(node, "container", 0700);
+}
+
+bool gn_volume_is_shared(const struct gn_topology *t, uint32_t node, const struct gn_volume *volume)
+{
+	for (uint32_t v = 0; volume->type == GN_VOLUME_MANAGED && volume->source && v < t->n_nodes; v++) {
+		const struct gn_container *c = v == node ? NULL : gn_container_of(t, v);
+
+		for (uint32_t i = 0; c && i < c->n_volumes; i++)
+			if (c->volumes[i].type == GN_VOLUME_MANAGED && c->volumes[i].source &&
+			    !strcmp(c->volumes[i].source, volume->source))
+				return true;
+	}
+	return false;
 }
 
 /* Return whether the volume @v, or the overlay if that is NULL, is on the node's real disk. */

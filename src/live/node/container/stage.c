@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The basic operations with which a process enters and changes the stage of a container; see stage.h. */
+/* The basic operations on the stage of a container (stage.h): entering and locking it, reading and writing
+ * its files, and replacing its mounts. */
 #include "live/node/container/stage.h"
 
 #include <linux/nsfs.h>
@@ -11,6 +12,8 @@
 #include "util/log.h"
 #include "util/privileges.h"
 #include "util/save.h"
+
+enum { LIST_MAX = 64 << 20 }; /* bytes */
 
 void gn_stage_warn(struct gn_stage *s, enum gn_container_warning kind, const char *text)
 {
@@ -58,6 +61,24 @@ int gn_stage_write(const char *path, const void *bytes, size_t n, mode_t mode)
 	const int r = fd < 0 ? -errno : gn_write_all(fd, bytes, n);
 
 	return r == 0 && ftruncate(fd, (off_t)n) < 0 ? -errno : r;
+}
+
+char **gn_stage_read_list(const char *path)
+{
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen(path, "re");
+	GN_CLEANUP(gn_free_p) char *text = NULL;
+	size_t size, n = 0;
+
+	if (!f || gn_slurp(f, LIST_MAX, &text, &size) < 0)
+		return NULL;
+	for (size_t i = 0; i < size; i++)
+		n += !text[i];
+	char **list = gn_alloc(1, (n + 2) * sizeof(*list) + size + 1);
+	char *strings = memcpy(list + n + 2, text, size);
+
+	for (size_t i = 0, at = 0; at < size; at += strlen(strings + at) + 1)
+		list[i++] = strings + at;
+	return list;
 }
 
 int gn_stage_write_names(const struct gn_name_files *f, struct gn_err *err)
@@ -121,11 +142,4 @@ int gn_pivot_root(void)
 	if (mount(".", "/", NULL, MS_MOVE, NULL) < 0 && errno != ELOOP) /* ELOOP: it is covered already */
 		return -errno;
 	return chroot(".") < 0 || chdir("/") < 0 ? -errno : 0;
-}
-
-uint64_t gn_mount_id(int dir, const char *path)
-{
-	struct statx st;
-
-	return statx(dir, path, AT_EMPTY_PATH, STATX_MNT_ID, &st) == 0 ? st.stx_mnt_id : 0;
 }

@@ -97,6 +97,9 @@ int gn_stage_reenter(struct gn_stage *s, int fd, struct gn_err *err);
 /* Replace the contents of the file @path, or create it with @mode. */
 int gn_stage_write(const char *path, const void *bytes, size_t n, mode_t mode);
 
+/* Read a file of NUL-terminated strings into a NULL-terminated array. Return NULL on failure. */
+char **gn_stage_read_list(const char *path);
+
 /* Write the files @f to the directory /etc of the current stage. */
 int gn_stage_write_names(const struct gn_name_files *f, struct gn_err *err);
 
@@ -117,9 +120,6 @@ int gn_root_make(int root, const char *path, bool is_dir);
 
 /* Attach the detached mount @tree at @path in @root, and close @tree. If @tree is negative, return it. */
 int gn_root_attach(int tree, int root, const char *path);
-
-/* Return the ID of the mount that contains @path, or 0. */
-uint64_t gn_mount_id(int dir, const char *path);
 
 /* ---- root.c; the caller is in the stage ---- */
 
@@ -163,9 +163,6 @@ int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *
 
 /* Return the container's user ID according to /overlay, unless a volume replaces /etc/passwd. */
 uid_t gn_settings_guess_user(struct gn_stage *s);
-
-/* Read a file of NUL-terminated strings into a NULL-terminated array. Return NULL on failure. */
-char **gn_settings_read_list(const char *path);
 
 /* Raise the caller's hard resource limits to those of @c. Return: a limit that stays lower, or NULL. */
 const struct gn_ulimit *gn_settings_raise_limits(const struct gn_container *c);

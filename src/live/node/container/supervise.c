@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The supervisors' side of a container. A supervisor keeps a read-only view of the machine, so it never loads
- * a library of the image, and it has capabilities only in the containers' user namespace. A process
- * supervises only one container, so the state is per process.
- */
+/* Gives a supervisor access to its container, in order to start processes and open files there. A
+ * supervisor keeps a read-only view of the machine, so it never loads a library of the image, and it has
+ * capabilities only in the containers' user namespace. A process supervises only one container, so the
+ * state is per process. */
 #include <sched.h>
 #include <sys/file.h>
 #include <sys/prctl.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The main loop of a client process, which sends the requests of its timetable as the main process orders,
- * and reports their outcomes. */
+/* The life of a client process: it enters its node, sends the requests of its timetable as the main
+ * process orders, and reports their outcomes. */
 #include "live/features/clients/process/client.h"
 
 #include <fcntl.h>

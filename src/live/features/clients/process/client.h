@@ -214,7 +214,7 @@ int gn_read_back_open(struct gn_client *c, struct gn_err *err);
 void gn_read_back_begin(struct gn_read_back *b);
 bool gn_read_back_is_over(const struct gn_read_back *b);
 
-/* ---- workload.c ---- */
+/* ---- workload.c and final_reads.c ---- */
 
 int gn_workload_open(struct gn_client *c, struct gn_err *err);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Makes a client's values, and finds them in replies. */
+/* The text form of the values that clients write: generates it, extracts it from a reply in lines, RESP or
+ * JSON or by a pattern, and says when such a reading is doubtful. */
 #include "live/features/clients/process/values.h"
 
 #include <ctype.h>

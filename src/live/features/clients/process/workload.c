@@ -3,66 +3,15 @@
  * The operations of a client with a model. Each request of the timetable becomes an operation and a key that
  * are drawn from the run's seed. A change is recorded as failed only with proof that it had no effect, and
  * otherwise as unknown.
- *
- * At the end, one instance of each history reads every key from every replica, in rounds.
  */
 #include <stdarg.h>
 #include <string.h>
 
-#include "live/features/clients/process/client.h"
+#include "live/features/clients/process/operations.h"
 #include "util/pattern.h"
 #include "util/rand.h"
 
-#define FIRST_PAUSE (100 * GN_MSEC) /* between rounds; it doubles up to LAST_PAUSE */
-#define LAST_PAUSE  GN_SEC
-
-enum { SET_REPLY_MAX = 64 << 20, NOT_FOUND = 404, KEY_TEXT_SIZE = 13 };
-
-/* An operation in flight. Its address is the tag of its exchange. */
-struct operation {
-	enum gn_op_function function;
-	uint32_t key, target;
-	uint64_t request; /* the tag for gn_client_complete(), or for a final read the index of the replica */
-	gn_time started;
-	bool is_outdated; /* a cas compares with an earlier value than the latest */
-	char key_text[KEY_TEXT_SIZE], old[GN_VALUE_TEXT_SIZE];
-	struct gn_request_variables variables;
-};
-
-struct final_reads {
-	struct gn_exchanger *reader;
-	struct gn_timer pause;
-	uint32_t round;
-	uint64_t next; /* the next read of the round: key * replicas + replica */
-	struct replica {
-		uint64_t hash;
-		bool failed, refused;
-		size_t missing; /* of the acknowledged adds */
-	} * replicas;
-	bool knows_adds;    /* gn_workload.adds has those of all instances */
-	uint64_t agreed_on; /* the hash of all replicas since .agreed_since */
-	gn_time began, agreed_since, give_up;
-	gn_dur delay;
-	bool over;
-};
-
-struct gn_workload {
-	struct gn_client *c;
-	const struct gn_workload_plan *plan;
-	struct gn_exchanger *exchangers[GN_WORKLOAD_FUNCTIONS];
-	uint32_t total_weight;
-	uint32_t n_values; /* that this instance has sent */
-	/* For each register, the last two different values that were read or acknowledged, or "". */
-	struct seen {
-		char latest[GN_VALUE_TEXT_SIZE], earlier[GN_VALUE_TEXT_SIZE];
-	} * seen;
-	uint64_t *adds; /* the gn_value_id() of each acknowledged add */
-	size_t n_adds, cap_adds;
-	/* What each replica has done with this instance's reads before the final ones. */
-	enum answers { NO_ANSWER, ONLY_REFUSED, SERVED } * answers;
-	bool is_proven, has_doubted; /* see struct gn_reading_options, and GN_CLIENT_DOUBT */
-	struct final_reads final;
-};
+enum { SET_REPLY_MAX = 64 << 20, NOT_FOUND = 404 };
 
 /* ---- operations ---- */
 
@@ -74,8 +23,8 @@ static void remember(struct seen *s, const char *value)
 	memcpy(s->latest, value, GN_VALUE_TEXT_SIZE - 1);
 }
 
-static void start(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
-		  gn_time deadline)
+void gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
+		      gn_time deadline)
 {
 	struct operation *op = gn_memdup(drawn, sizeof(*drawn));
 	struct gn_named_text *v = op->variables.all;
@@ -140,7 +89,7 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 	op.is_outdated = *w->seen[op.key].earlier && !gn_rand_below(&rand, 4);
 	if (plans[op.function].exchange.server != GN_NONE || !w->c->plan->n_targets)
 		op.target = plans[op.function].exchange.server;
-	start(w, w->exchangers[op.function], &op, deadline);
+	gn_workload_send(w, w->exchangers[op.function], &op, deadline);
 }
 
 /* Report @op with the @n bytes of @value, which may take several records. */
@@ -188,9 +137,8 @@ static void report_doubt(struct gn_workload *w, const char *why, const char *rep
 	w->has_doubted = true;
 }
 
-/* Report the read @op, and correct the outcome of its @reply. Return: whether @ret has its values. */
-static bool finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,
-			struct gn_exchange_result *reply, struct gn_reading *ret)
+bool gn_workload_finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,
+			     struct gn_exchange_result *reply, struct gn_reading *ret)
 {
 	const struct gn_reading_options o = { &w->plan->operations[GN_OP_READ], op->variables.all,
 					      w->plan->model->accumulates, w->is_proven };
@@ -216,15 +164,11 @@ static bool finish_read(struct gn_workload *w, const struct operation *op, gn_ti
 	return true;
 }
 
-/* Some replicas, such as a standby, answer every read with an error. */
-static bool is_refusal(const struct gn_exchange_result *reply)
-{
-	return !reply->local && (reply->outcome == GN_REPLY_UNEXPECTED || reply->outcome == GN_REPLY_ERROR);
-}
-
 static void note_answer(struct gn_workload *w, uint32_t target, const struct gn_exchange_result *reply)
 {
-	const enum answers answer = !reply->outcome ? SERVED : is_refusal(reply) ? ONLY_REFUSED : NO_ANSWER;
+	const enum answers answer = !reply->outcome		 ? SERVED
+				    : gn_reply_is_refusal(reply) ? ONLY_REFUSED
+								 : NO_ANSWER;
 
 	for (uint32_t i = 0; i < w->plan->n_replicas; i++)
 		if (w->plan->replicas[i] == target)
@@ -283,7 +227,7 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 	const gn_time now = gn_now();
 
 	if (op->function == GN_OP_READ) {
-		finish_read(w, op, now, &reply, &reading);
+		gn_workload_finish_read(w, op, now, &reply, &reading);
 		note_answer(w, op->target, &reply);
 	} else {
 		const enum gn_operation_outcome outcome = classify(w, op, &reply);
@@ -297,157 +241,6 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 	}
 	reply.connect = result->connect;
 	gn_client_complete(w->c, op->request, op->target, op->function, &reply, now);
-}
-
-/* ---- final reads ---- */
-
-/* Return for how long the replicas must agree unchanged. */
-static gn_dur settle_time(const struct gn_workload *w)
-{
-	return w->plan->model->accumulates ? GN_MAX(w->plan->final_timeout / 10, GN_SEC) : 0;
-}
-
-/* Return whether the replicas have answered, agree, and have all acknowledged adds; if not, tell the user. A
- * replica that has always refused reads is not waited for, unless all have. */
-static bool replicas_agree(struct gn_workload *w, uint64_t *ret_hash)
-{
-	const struct final_reads *f = &w->final;
-	const struct replica *first = NULL;
-
-	for (uint32_t i = 0; i < w->plan->n_replicas; i++) {
-		const struct replica *r = &f->replicas[i];
-		const uint32_t node = w->plan->replicas[i];
-		const char *name = node == GN_NONE ? "the server" : w->c->o->topology->nodes[node].name;
-
-		if (r->refused && w->answers[i] == ONLY_REFUSED)
-			continue;
-		first = first ?: r;
-		*ret_hash = first->hash;
-		if (r->failed)
-			gn_client_report_wait(w->c, f->give_up, "a final read from %s has failed", name);
-		else if (r->missing)
-			gn_client_report_wait(w->c, f->give_up, "%s lacks %zu of the acknowledged values",
-					      name, r->missing);
-		else if (r->hash != first->hash)
-			gn_client_report_wait(w->c, f->give_up, "%s differs from another replica", name);
-		else
-			continue;
-		return false;
-	}
-	if (!first || !f->knows_adds)
-		gn_client_report_wait(w->c, f->give_up, "%s",
-				      first ? "other machines may have values that are still missing"
-					    : "all replicas refuse to be read");
-	return first && f->knows_adds;
-}
-
-/* Return whether the round shows the final state. An add with an unknown outcome may still take effect. */
-static bool has_settled(struct gn_workload *w)
-{
-	struct final_reads *f = &w->final;
-	uint64_t hash = 0;
-	const bool agree = replicas_agree(w, &hash);
-
-	if (!agree || !f->agreed_since || f->agreed_on != hash)
-		f->agreed_since = agree ? gn_now() : 0;
-	f->agreed_on = hash;
-	return agree && (!settle_time(w) || f->began >= f->agreed_since + settle_time(w));
-}
-
-static void end_round(struct gn_workload *w)
-{
-	struct final_reads *f = &w->final;
-
-	f->over = has_settled(w) || f->began >= f->give_up;
-	if (f->over) {
-		gn_client_report(w->c, &(struct gn_client_record){ .type = GN_CLIENT_VERDICT });
-		return;
-	}
-	const gn_time next = f->agreed_since ? f->agreed_since + settle_time(w) : gn_now() + f->delay;
-
-	f->delay = GN_MIN(2 * f->delay, LAST_PAUSE);
-	gn_timer_set(&w->c->loop, &f->pause, GN_MIN(next, f->give_up));
-}
-
-/* Start more reads, or end the round. A replica that has failed is left alone, or each of its keys would cost
- * a timeout. */
-static void continue_round(struct gn_workload *w)
-{
-	const uint32_t most = gn_exchange_limits(w->plan->operations[GN_OP_READ].exchange.kind).reads;
-	const gn_dur timeout = GN_MAX(w->c->plan->timeout, w->plan->final_timeout / 4);
-	const uint64_t n = w->plan->n_replicas;
-	struct final_reads *f = &w->final;
-
-	for (; f->next < n * w->plan->keys && gn_exchanger_in_flight(f->reader) < most; f->next++) {
-		const struct operation op = { .key = (uint32_t)(f->next / n),
-					      .target = w->plan->replicas[f->next % n],
-					      .request = f->next % n };
-
-		if (!f->replicas[op.request].failed)
-			start(w, f->reader, &op, gn_now() + timeout);
-	}
-	if (!gn_exchanger_in_flight(f->reader))
-		end_round(w);
-}
-
-static void begin_round(struct gn_timer *timer)
-{
-	struct gn_workload *w = timer->context;
-
-	memset(w->final.replicas, 0, w->plan->n_replicas * sizeof(*w->final.replicas));
-	w->final.round++;
-	w->final.next = 0;
-	w->final.began = gn_now();
-	continue_round(w);
-}
-
-static void on_final_read(void *context, uint64_t tag, const struct gn_exchange_result *result)
-{
-	GN_CLEANUP(gn_free_p) struct operation *op = (void *)(uintptr_t)tag;
-	GN_CLEANUP(gn_reading_done) struct gn_reading reading = { 0 };
-	struct gn_exchange_result reply = *result;
-	struct gn_workload *w = context;
-	struct replica *replica = &w->final.replicas[op->request];
-
-	replica->failed |= !finish_read(w, op, gn_now(), &reply, &reading);
-	replica->hash += gn_hash_bytes(reading.hash, &op->key, sizeof(op->key));
-	replica->refused |= is_refusal(&reply);
-	for (size_t i = 0; i < w->n_adds; i++)
-		replica->missing += !gn_reading_contains(&reading, w->adds[i]);
-	continue_round(w);
-}
-
-/* Append the @n IDs in the file @fd to w->adds. Return: whether it has so many. */
-static bool read_adds(struct gn_workload *w, int fd, size_t n)
-{
-	const size_t size = n * sizeof(*w->adds);
-
-	if (n == SIZE_MAX)
-		return false;
-	w->adds = gn_resize(w->adds, w->cap_adds = w->n_adds + n, sizeof(*w->adds));
-	if (n && pread(fd, w->adds + w->n_adds, size, 0) != (ssize_t)size)
-		return false;
-	w->n_adds += n;
-	return true;
-}
-
-void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order, int adds)
-{
-	struct final_reads *f = &w->final;
-
-	if (f->replicas)
-		return;
-	f->replicas = gn_alloc(w->plan->n_replicas, sizeof(*f->replicas));
-	f->pause = (struct gn_timer){ .on_expire = begin_round, .context = w };
-	f->knows_adds = read_adds(w, adds, order->n_adds);
-	f->delay = FIRST_PAUSE;
-	f->give_up = GN_MAX(order->t, gn_now()) + w->plan->final_timeout;
-	gn_timer_set(&w->c->loop, &f->pause, f->give_up - w->plan->final_timeout);
-}
-
-bool gn_workload_is_over(const struct gn_workload *w)
-{
-	return w->final.over;
 }
 
 /* ---- setup ---- */
@@ -478,7 +271,7 @@ int gn_workload_open(struct gn_client *c, struct gn_err *err)
 			r = gn_client_exchanger(c, o, &w->exchangers[f], err);
 	}
 	o.plan = &plan->operations[GN_OP_READ].exchange;
-	o.on_done = on_final_read;
+	o.on_done = gn_workload_on_final_read;
 	return r < 0 || !gn_reads_replicas(c->plan, c->o->instance)
 		       ? r
 		       : gn_client_exchanger(c, o, &w->final.reader, err);
