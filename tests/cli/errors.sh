@@ -237,4 +237,12 @@ mkdir broken && head -c 5000 /dev/urandom >broken/run.db
 refused 2 'broken.* is not a gossipnet result' gn plot broken
 mkdir tiny
 refused 1 'tiny.*(space|full)' unshare -m sh -c 'mount -t tmpfs -o size=12k none tiny && cd tiny && "$0" run ../in/fine.yaml -o run; s=$?; cd ..; umount tiny; exit $s' "$GN"
+
+cat >"$work/spare.yaml" <<-EOF
+	nodes: [{name: n, count: 3, command: cat, speaks: maelstrom}, {name: lan, kind: switch}]
+	links: [{between: [n, lan]}]
+	gossip: {spare_events: 5}
+EOF
+gn validate -q "$work/spare.yaml"
+same "spare_events is no error with Maelstrom programs" $? 0
 finish

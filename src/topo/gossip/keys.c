@@ -171,7 +171,7 @@ static void reject_other_keys(struct gn_planning *p, const char *words, bool ove
 /* Check `gossip:` for Maelstrom programs, which receive the overlay as their list of neighbors. */
 static void check_maelstrom_keys(struct gn_planning *p, const struct gn_raw_gossip *g)
 {
-	reject_other_keys(p, "overlay port", true,
+	reject_other_keys(p, "overlay port spare_events", true,
 			  "with Maelstrom programs, the \"gossip\" section accepts only "
 			  "\"overlay\", the overlay's keys, \"port\" and \"spare_events\"");
 	if (g->overlay.bad || p->members_invalid)
