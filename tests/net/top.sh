@@ -17,7 +17,7 @@ press() {
 	local file=$1
 	shift
 	while [ $# -gt 0 ]; do
-		await grep -qsaE "$1" "$file"
+		await grep -qsazE "$1" "$file"
 		printf '%b' "$2"
 		shift 2
 	done
@@ -60,7 +60,8 @@ for kind in "${kinds[@]}"; do
 		"n1 alive 2 0;n2 alive 2 0;n3 alive 2 0;n4 alive 2 0;n5 alive 2 0;"
 	timing within "$kind: datagrams per second with a period of 100 ms" "$(awk '/^n3/ { print $5 }' plain)" 8 12
 
-	press keys 'q quit' '/n3\rp' 'pause n3\?' y '1 paused' k 'kill n3\?' nq | at_terminal keys 80 "$GN top $run"
+	press keys 'q quit' /other 'filter: other_' '\e' 'other_.*q quit' '/n3\rp' \
+		'pause n3\?' y '1 paused' k 'kill n3\?' nq | at_terminal keys 80 "$GN top $run"
 	is_as_before "$kind: after q" keys
 	has "$kind: a filtered node is paused after confirmation" "$(tr -d $'\e' <keys)" 'pause n3: done, [0-9.]+ s after'
 	same "$kind: no other node is paused, and a declined kill has no effect" "$(gn top "$run" | awk '/^n[0-9]/ { printf "%s ", $2 }')" \
