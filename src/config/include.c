@@ -109,7 +109,7 @@ static struct gn_yaml *with_includes(struct gn_yaml_reader *r, struct gn_yaml *r
 	return base;
 }
 
-/* Return the subtree at key r->within of the main file, with its own includes resolved. */
+/* Return the subtree at key r->root_key of the main file, with its own includes resolved. */
 static struct gn_yaml *select_subtree(struct gn_yaml_reader *r, struct gn_yaml *root)
 {
 	struct gn_yaml *y = gn_yaml_get(root, r->root_key);
