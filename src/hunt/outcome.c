@@ -29,7 +29,7 @@ void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check
 int gn_trial_discard(struct gn_trial_outcome *o, enum gn_trial_status status, const char *reason)
 {
 	*o = (struct gn_trial_outcome){ .status = status, .value = NAN };
-	snprintf(o->reasons, sizeof(o->reasons), "%s", reason);
+	snprintf(o->reasons, sizeof(o->reasons), "%.*s", (int)sizeof(o->reasons) - 1, reason);
 	return 0;
 }
 
