@@ -127,7 +127,7 @@ static int write_json(const void *summary, FILE *out, struct gn_err *err)
 			  (json_int_t)c->runs, "invalid", c->invalid, "refused", c->refused, "recovered_late",
 			  c->recovered_late, "interrupted", s->r->interrupted, "findings", findings,
 			  "unconfirmed", unconfirmed, "properties", properties, "faults", faults,
-			  "gn_overlapped_pairs", gn_overlapped_pairs(c, s->o->space->kinds));
+			  "overlapped_pairs", gn_overlapped_pairs(c, s->o->space->kinds));
 
 	if (subject->options.live && !subject->metric)
 		failed |= json_object_update_new(all, live_members(s->o, s->r));

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 cp -r "$top/tests/data/released" "$work"
 
+json_keys() { grep -oE '"\w+":' "$1" | sort -u; }
 # works DESCRIPTION COMMAND...: a case that passes if the command succeeds. A failure shows the last line.
 works() {
 	local said
@@ -82,7 +83,11 @@ for directory in "$work"/released/*/; do
 	check_simulation
 	check_results
 	check_plugin
-	[ ! -d hunt ] || works "a stored hunt continues" gn hunt hunt.yaml --runs 50 -q -o hunt
+	if [ -d hunt ]; then
+		mv hunt/hunt.json released.json
+		works "a stored hunt continues" gn hunt hunt.yaml --runs 50 -q -o hunt
+		same "hunt.json keeps its keys" "$(comm -23 <(json_keys released.json) <(json_keys hunt/hunt.json))" ""
+	fi
 	works "a finished study opens" gn study released.study.yaml -q -o study
 	works "the study has a report" test -s study/report.md
 done
