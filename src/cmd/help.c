@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Prints help on the commands, on request or after a mistake in the command line. */
+/* Prints help on the commands, on request or after an error in the command line. */
 #include <string.h>
 
 #include "cmd/cmd.h"
