@@ -162,8 +162,10 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 		"SELECT sum(DISTINCT 1 << (entry - ?1 - 1)) FROM choice AS c, fault AS f, state AS s"
 		" JOIN state_source USING (node, name) WHERE entry > ?1 AND failure IS NULL AND value = leader"
 		" AND f.id = (SELECT min(id) FROM fault WHERE t_ns >= c.t_ns) AND s.t_ns BETWEEN f.t_ns AND f.until_ns";
+	/* The verdict tolerates a burst of load, but a burst can end a run. The pressure then shows it. */
 	static const char strained[] =
-		"SELECT 1 FROM fidelity WHERE verdict <> 'valid' AND (what GLOB 'cpu_*' OR what = 'program_wait')";
+		"SELECT 1 FROM fidelity WHERE verdict <> 'valid' AND (what GLOB 'cpu_*' OR what = 'program_wait')"
+		" OR what = 'cpu_pressure' AND value > 0.5";
 	const struct gn_row own_entries = GN_ROW(gn_integer(e->s->n_entries));
 
 	return (struct gn_trial_notes){ .futile = (uint32_t)gn_db_number(e->db, futile, own_entries),

@@ -82,6 +82,8 @@ own_load() {
 		      flock -n 3 && flock -s 3 && exec sleep 999
 		hunt: {kinds: [clock], openings: false}
 	EOF
+	# Without the kernel's pressure statistics, the load must cover a whole sampling window.
+	grep -qs some /proc/pressure/cpu || sed -i 's/timeout 0.8/timeout 1.3/' greedy.yaml
 	out=$(as_user 0 gossipnet hunt greedy.yaml --runs 3 --cores 4 -o greedy 2>&1)
 	same "a failure that needs the hunt's own load is no finding" "$(summary greedy findings)" '[]'
 	has "but is mentioned" "$out" '^not counted: . failures? that occurred only under the load'
