@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "study/analysis/analysis.h"
 
+#include <sys/stat.h>
+
 #include "store/reader.h"
 #include "study/analysis/agreement.h"
 #include "study/analysis/estimates.h"
@@ -78,6 +80,17 @@ static int write_report(const void *study, FILE *f, struct gn_err *err)
 	return gn_study_write_report(study, f, err);
 }
 
+static int draw_plots(const struct gn_analyzed_study *s, const char *dir, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/figures", dir);
+
+	if (mkdir(path, 0777) < 0 && errno != EEXIST)
+		return gn_fail(err, -errno, "cannot create directory %s: %m", path);
+	const int r = s->grid.has_laws ? gn_study_draw_growth(s->db, path, err) : 0;
+
+	return r ? r : gn_study_draw_estimates(s, path, err);
+}
+
 int gn_study_analyze(sqlite3 *db, const char *dir, struct gn_err *err)
 {
 	GN_CLEANUP(analyzed_study_done) struct gn_analyzed_study s = { 0 };
@@ -89,7 +102,7 @@ int gn_study_analyze(sqlite3 *db, const char *dir, struct gn_err *err)
 	r = r ? r : gn_save(report, write_report, &s, err);
 	r = r ? r : gn_study_estimates_save(&s, dir, err);
 	r = r ? r : gn_study_html(&s, html, err);
-	return r && r != -ENOTSUP ? r : gn_study_draw(&s, dir, err); /* a build may lack HTML reports */
+	return r && r != -ENOTSUP ? r : draw_plots(&s, dir, err); /* a build may lack HTML reports */
 }
 
 /* ---- reporting on a stored study ---- */

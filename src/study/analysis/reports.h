@@ -31,5 +31,6 @@ int gn_study_estimates_save(const struct gn_analyzed_study *s, const char *dir, 
 /* Write the HTML report to the file @out. Fails with -ENOTSUP in a build without HTML reports. */
 int gn_study_html(const struct gn_analyzed_study *s, const char *out, struct gn_err *err);
 
-/* Draw the plots into @dir/figures. Fails with -ENOENT if gnuplot is missing. */
-int gn_study_draw(const struct gn_analyzed_study *s, const char *dir, struct gn_err *err);
+/* Draw plots into the directory @dir. Both fail with -ENOENT if gnuplot is missing. */
+int gn_study_draw_growth(sqlite3 *db, const char *dir, struct gn_err *err);
+int gn_study_draw_estimates(const struct gn_analyzed_study *s, const char *dir, struct gn_err *err);
