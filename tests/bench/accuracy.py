@@ -268,7 +268,7 @@ def step(table, nodes, what, measure, *arguments):
     begin = time.monotonic()
     try:
         measure(*arguments)
-    except (Failed, subprocess.TimeoutExpired, KeyError, ValueError) as e:
+    except (Failed, KeyError, ValueError) as e:
         table.failed(nodes, what, e)
     print(f"# {nodes} nodes, {what}: {time.monotonic() - begin:.1f} s", flush=True)
 
@@ -344,7 +344,7 @@ def main():
                 measure_lan(table, nodes, parameters)
             if GOSSIP in parameters:
                 step(table, nodes, GOSSIP, measure_gossip, table, nodes)
-        except Failed as e:
+        except (Failed, subprocess.TimeoutExpired) as e:  # an overloaded network would time out in each step
             table.failed(nodes, "the network", e)
     with open(arguments.output, "w") as f:
         f.write("\n".join(table.markdown()) + "\n")
