@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Makes the time-travel mode inf-cpu repeat exactly: decides what a system call costs, derives all randomness
+ * from a seed, stops a process that spins, and connects init with the host without an interrupt.
+ *
+ * gossipnet's own processes are observers. They take no time, every task is scheduled first in, first out,
+ * and random numbers depend on the time rather than on the number of earlier draws. Additional work of an
+ * observer, such as a packet capture, therefore does not change what the programs do.
+ */
+#include <linux/delay.h>
+#include <linux/fs.h>
+#include <linux/hrtimer.h>
+#include <linux/miscdevice.h>
+#include <linux/mm.h>
+#include <linux/module.h>
+#include <linux/sched/clock.h>
+#include <linux/sched/signal.h>
+#include <linux/siphash.h>
+#include <linux/time_namespace.h>
+#include <linux/uaccess.h>
+#include <linux/utsname.h>
+#include <asm/syscall.h>
+#include <asm/unistd.h>
+#include <os.h>
+#include <skas.h>
+#include <stub-data.h>
+#include <virtual_time.h>
+
+enum {
+	READ_COST = 50,		/* ns for a read of the clock in the vDSO */
+	CALL_COST = 1000,	/* mean ns for a system call */
+	PREEMPTION_ODDS = 32,	/* one system call in this many lets the other tasks run first */
+	PREEMPTION_MAX = 50000, /* ns; also the cost of each call of a task that polls */
+	POLLING_CALLS = 100000, /* a task polls if it makes this many calls without blocking */
+	SHORT_NAP = 100000,	/* ns; a sleep that follows such a short one begins LONG_NAP ns late */
+	LONG_NAP = 1000000,
+	FREE_CALLS = 1000000, /* in one instant */
+	/* A process spins if the clock gains less than STALL ns in each of SPIN_SECONDS of its CPU time. */
+	STALL = 5000000,
+	SPIN_SECONDS = 5,
+	FAULT_AHEAD = 8,
+	HOST_FD = 3,
+};
+
+static unsigned long long seed;
+module_param(seed, ullong, 0);
+/* Unless 0, a descriptor of the host that receives a line for each system call of a program. */
+static int trace;
+module_param(trace, int, 0);
+/* A hash of those lines. */
+static unsigned long long digest;
+module_param(digest, ullong, 0444);
+/* The host name and the name of the first process that was stopped for spinning. */
+static char spinner[__NEW_UTS_LEN + TASK_COMM_LEN + 2];
+module_param_string(spinner, spinner, sizeof(spinner), 0444);
+
+enum stream { KERNEL_STREAM, COST_STREAM };
+
+static u64 draw(enum stream stream, u64 now, u64 index)
+{
+	const siphash_key_t key = { { seed, stream } };
+
+	return siphash_2u64(now, index, &key);
+}
+
+void virtual_time_random(void *buf, unsigned long len)
+{
+	static u64 instant, index;
+	const u64 now = sched_clock();
+
+	if (now != instant)
+		index = 0;
+	instant = now;
+	for (unsigned long i = 0; i < len; i += sizeof(u64)) {
+		const u64 value = draw(KERNEL_STREAM, now, index++);
+
+		memcpy(buf + i, &value, min(len - i, sizeof(value)));
+	}
+}
+
+/* ---- the cost of computation ---- */
+
+/* Init and its descendants are observers until they call execve(). */
+static bool is_observer(void)
+{
+	return current->self_exec_id == 1;
+}
+
+static struct virtual_clock *current_clock(void)
+{
+	return &((struct stub_data *)current_mm_id()->stack)->clock;
+}
+
+/* Page faults depend on the page cache, which observers share. They leave the clock's reads uncharged. */
+void virtual_time_resume(struct virtual_clock *clock)
+{
+	struct timespec64 monotonic = {}, boottime = {};
+
+	timens_add_monotonic(&monotonic);
+	timens_add_boottime(&boottime);
+	clock->now = max_t(u64, clock->now, ktime_get_ns());
+	clock->realtime = ktime_mono_to_real(0);
+	clock->monotonic = timespec64_to_ns(&monotonic);
+	clock->boottime = timespec64_to_ns(&boottime);
+	clock->read_cost = is_observer() ? 0 : READ_COST;
+}
+
+/*
+ * An allocator's calls are free too, because they depend on details such as the length of a file name. A loop
+ * that waits for the clock must end even if it makes only free calls.
+ */
+static bool is_free(int syscall)
+{
+	static u64 instant, calls;
+
+	if (!is_observer() && syscall != __NR_brk && syscall != __NR_mmap && syscall != __NR_munmap &&
+	    syscall != __NR_mremap)
+		return false;
+	calls = instant == sched_clock() ? calls + 1 : 0;
+	instant = sched_clock();
+	return calls < FREE_CALLS && current_clock()->reads < VIRTUAL_CLOCK_READS;
+}
+
+static void pause_for(ktime_t duration)
+{
+	set_current_state(TASK_IDLE);
+	schedule_hrtimeout(&duration, HRTIMER_MODE_REL);
+}
+
+/* Go's runtime polls with a series of sleeps of 20 us, which would be a quarter of etcd's system calls. */
+static bool naps_again(struct thread_struct *thread, int syscall, u64 now)
+{
+	const u64 before = thread->napped;
+
+	thread->napped = syscall == __NR_nanosleep ? now : 0;
+	return thread->napped && before && now - before < SHORT_NAP;
+}
+
+/* @syscall is -1 for an emulated instruction. */
+void virtual_time_charge(int syscall)
+{
+	struct virtual_clock *clock = current_clock();
+	struct thread_struct *thread = &current->thread;
+	const u64 now = ktime_get_ns(), reading = clock->now - min(clock->now, now);
+	const u64 chance = draw(COST_STREAM, now, 0);
+
+	thread->is_charged = !is_free(syscall);
+	clock->reads = 0;
+	if (is_observer())
+		clock->stalled_seconds = 0;
+	if (reading || thread->is_charged)
+		time_travel_ndelay(reading + (thread->is_charged ? CALL_COST / 2 + chance % CALL_COST : 0));
+	if (!thread->is_charged)
+		return;
+	thread->busy_calls = thread->switches == current->nvcsw ? thread->busy_calls + 1 : 0;
+	if (naps_again(thread, syscall, now))
+		pause_for(LONG_NAP);
+	else if (thread->busy_calls >= POLLING_CALLS || is_observer())
+		pause_for(PREEMPTION_MAX);
+	else if (syscall == __NR_sched_yield || (chance >> 16) % PREEMPTION_ODDS == 0)
+		pause_for((chance >> 32) % PREEMPTION_MAX);
+	thread->switches = current->nvcsw;
+}
+
+/* The process has used another second of the host's CPU. That must have no effect unless it spins. */
+void virtual_time_cpu_second(void)
+{
+	struct virtual_clock *clock = current_clock();
+
+	clock->stalled_seconds = clock->now - clock->checked < STALL ? clock->stalled_seconds + 1 : 0;
+	clock->checked = clock->now;
+	/* Of the observers, only an unprivileged one can contain a user's code: a protocol plugin. */
+	if (clock->stalled_seconds < SPIN_SECONDS ||
+	    (is_observer() && uid_eq(current_euid(), GLOBAL_ROOT_UID)))
+		return;
+	if (!*spinner)
+		snprintf(spinner, sizeof(spinner), "%s %s", utsname()->nodename, current->group_leader->comm);
+	send_sig(SIGSTOP, current, 1);
+}
+
+/* A page fault costs as much as four system calls. Memory that is filled in order gets several pages at once.
+ */
+void virtual_time_fault_ahead(struct vm_area_struct *vma, unsigned long address)
+{
+	const unsigned long end = min(vma->vm_end, address + FAULT_AHEAD * PAGE_SIZE);
+	const pte_t *previous = virt_to_pte(vma->vm_mm, address - PAGE_SIZE);
+
+	if (!vma_is_anonymous(vma) || !(vma->vm_flags & VM_WRITE) || !previous || !pte_present(*previous) ||
+	    !pte_write(*previous))
+		return;
+	while (address < end && !(handle_mm_fault(vma, address, FAULT_FLAG_WRITE, NULL) & VM_FAULT_ERROR))
+		address += PAGE_SIZE;
+}
+
+/* ---- the trace ---- */
+
+/* Return a hash of the first bytes that the call has written, or 0. */
+static u32 hash_of_data(int syscall, struct uml_pt_regs *regs, long result)
+{
+	static const siphash_key_t key;
+	u8 data[256];
+	const size_t len = min_t(size_t, result, sizeof(data));
+
+	if (result <= 0 || (syscall != __NR_write && syscall != __NR_pwrite64 && syscall != __NR_sendto) ||
+	    copy_from_user(data, (void __user *)UPT_SYSCALL_ARG2(regs), len))
+		return 0;
+	return siphash(data, len, &key);
+}
+
+void virtual_time_record(int syscall, struct uml_pt_regs *regs)
+{
+	static const siphash_key_t key;
+	/* Python lists the directory of its script, where an unrelated new file must not count as a
+	 * difference. */
+	const long result = syscall == __NR_getdents64 ? min((long)UPT_AX(regs), 1L) : UPT_AX(regs);
+	char line[256];
+
+	if (!current->thread.is_charged || is_observer())
+		return;
+	const u64 now = ktime_get_ns(), data = hash_of_data(syscall, regs, result);
+
+	digest = siphash_4u64(digest, now, result, data << 32 | syscall, &key);
+	if (trace)
+		os_write_file(trace, line,
+			      scnprintf(line, sizeof(line), "%llu %s %ps %ld %llx %d %*pE\n", now,
+					utsname()->nodename, sys_call_table[syscall], result, data,
+					task_pid_vnr(current), (int)strlen(current->comm), current->comm));
+}
+
+/* ---- /dev/host: a stream to the host, during whose operations the guest stands still ---- */
+
+static char transfer[PAGE_SIZE];
+
+static ssize_t host_read(struct file *file, char __user *buf, size_t len, loff_t *pos)
+{
+	const ssize_t n = os_read_file(HOST_FD, transfer, min(len, sizeof(transfer)));
+
+	return n > 0 && copy_to_user(buf, transfer, n) ? -EFAULT : n;
+}
+
+static ssize_t host_write(struct file *file, const char __user *buf, size_t len, loff_t *pos)
+{
+	len = min(len, sizeof(transfer));
+	if (copy_from_user(transfer, buf, len))
+		return -EFAULT;
+	os_set_fd_block(HOST_FD, 1);
+	const ssize_t n = os_write_file(HOST_FD, transfer, len);
+
+	os_set_fd_block(HOST_FD, 0);
+	return n;
+}
+
+/* fsync() waits until the host has sent something. */
+static int host_wait(struct file *file, loff_t start, loff_t end, int datasync)
+{
+	return min(os_poll(1, &(int){ HOST_FD }), 0);
+}
+
+static const struct file_operations host_operations = {
+	.read = host_read,
+	.write = host_write,
+	.fsync = host_wait,
+};
+
+static int __init host_init(void)
+{
+	static struct miscdevice device = { .minor = MISC_DYNAMIC_MINOR,
+					    .name = "host",
+					    .fops = &host_operations };
+
+	*saved_command_line = '\0'; /* /proc/cmdline would show whether this run is traced */
+	os_set_fd_block(HOST_FD, 0);
+	return misc_register(&device);
+}
+device_initcall(host_init);
