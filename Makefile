@@ -12,11 +12,12 @@
 #   make deb         build a Debian package
 #   make plot        plot the newest result, or RUN=NAME; OUT=FILE names the image
 #   make study       run the example study, topo/loglog.study.yaml
+#   make kernel      build the optional kernel for --virtual-time, in about ten minutes
 #   make fuzz, make bench, make accuracy, make check-sanitizers: see tests/README.md
 #
 #   CC=clang and SAN=address,undefined each build in a separate directory below build/.
 
-VERSION := 0.21.0
+VERSION := 0.22.0
 
 Q   := $(if $(V),,@)
 say  = $(if $(V),,@echo "  $(1)	$(2)")
@@ -49,10 +50,13 @@ plot: all
 	$(Q)./gossipnet plot $(or $(RUN),$(shell ls -td results/*/*/run.db 2>/dev/null | head -1)) \
 		$(if $(OUT),-o $(OUT)); $(call restore_owner,build gossipnet)
 
+kernel: deps-kernel
+	$(Q)kernel/build
+
 help:
 	@sed -n '3,/^$$/s/^# \{0,3\}//p' Makefile
 
 clean:
 	rm -rf build gossipnet
 
-.PHONY: all demo study plot help clean
+.PHONY: all demo study plot kernel help clean

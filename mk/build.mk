@@ -68,6 +68,10 @@ $(B)/%.o: %.c Makefile mk/build.mk mk/libraries.mk | required-libraries
 $(B)/src/util/version.o: $(SOURCES)
 %/src/util/version.o: PKG_CFLAGS += -DGN_SOURCES='"$(shell cat $(SOURCES) | sha256sum | cut -c1-12)"'
 
+# kernel/build names the kernel for virtual time after the same hash.
+$(B)/src/live/uml/virtual_kernel.o: $(wildcard kernel/*)
+%/src/live/uml/virtual_kernel.o: PKG_CFLAGS += -DGN_KERNEL_ID='"$(shell kernel/build --id)"'
+
 # The HTML report's template, bundled from src/report/web and embedded in the executable. It is empty if the
 # bundler is missing; make then tries again on every build.
 PAGE := build/page/index.html

@@ -46,6 +46,7 @@ install:
 	$(call install_data,$(addprefix topo/compose/postgres/*.,yaml py go mod),$(PKGDATA)/topo/compose/postgres)
 	$(call install_data,topo/compose/redis/*.yaml,$(PKGDATA)/topo/compose/redis)
 	$(call install_data,netem/*.yaml,$(PKGDATA)/netem)
+	$(call install_data,kernel/*,$(PKGDATA)/kernel) && chmod +x $(DESTDIR)$(PKGDATA)/kernel/build
 	$(call install_data,completions/topology.schema.json,$(PKGDATA))
 	find $(DESTDIR)$(PKGDATA)/topo -name '*.yaml' -exec sed -i '1s|/completions/|/|' {} +
 	$(call install_data,completions/gossipnet.bash,$(BASHDIR),gossipnet)

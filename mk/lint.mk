@@ -4,7 +4,7 @@
 # The layers of src/, from the bottom up. A file may use its own layer and those before it. A subdirectory
 # that is not listed belongs to the layer of its parent.
 LAYERS := util proto plugin config workload link topo import history store metrics image report sim \
-	live/netlink live/shaper live/net live/node live/channel live/uml live/control live ui study hunt \
+	live/netlink live/shaper live/net live/node live/channel live/uml live/control live replay ui study hunt \
 	remote/job remote/amqp remote/queue remote/machine remote/batch remote/agent remote/proxy cmd
 
 # The only external symbols that src/proto may use: no socket, clock, file, log or global state. The compiler
@@ -15,7 +15,7 @@ PROTO_MAY := $(PROTO_MAY)|__(assert|stack_chk)_fail|_GLOBAL_OFFSET_TABLE_
 MAN := $(sort $(wildcard man/*.[1-8]))
 FROZEN      := ':!tests/data/released'
 C_FILES      = $(shell git ls-files '*.c' '*.h' $(FROZEN))
-SHELL_FILES  = $(shell git grep -lE '^\#(!| shellcheck shell=).*sh$$' -- tests deploy mk .ci src/report/web)
+SHELL_FILES  = $(shell git grep -lE '^\#(!| shellcheck shell=).*sh$$' -- tests deploy kernel mk .ci src/report/web)
 PYTHON_FILES = $(filter-out $(shell grep -v '^\#' mk/python-exempt),$(shell git ls-files '*.py' $(FROZEN)))
 
 lint: lint-layers lint-format lint-cppcheck lint-shell lint-python lint-go lint-web lint-man

@@ -33,6 +33,7 @@ OPTIONAL_fuzz     := libclang-rt-dev
 REQUIRED_lint     := git clang-format cppcheck shellcheck mandoc node-typescript eslint flake8 mypy \
 	$(if $(shell command -v gofmt),,golang-go)
 REQUIRED_html     := mandoc
+REQUIRED_kernel   := bc binutils bison curl flex patch xz-utils
 REQUIRED_accuracy := iperf3 python3
 OPTIONAL_accuracy := $(GUEST_PACKAGES)
 REQUIRED_bench    := $(REQUIRED_accuracy) ethtool procps sqlite3
@@ -54,7 +55,9 @@ deps:
 	$(Q)$(call install_packages,build)
 $(JOBS:%=deps-%): deps-%:
 	$(Q)$(call install_packages,build $*)
+deps-kernel:
+	$(Q)$(call install_packages,build kernel)
 deps-all:
 	$(Q)$(call install_packages,build $(JOBS))
 
-.PHONY: deps deps-all $(JOBS:%=deps-%)
+.PHONY: deps deps-kernel deps-all $(JOBS:%=deps-%)

@@ -47,6 +47,7 @@ TESTS_web    := $(call scripts,tests/web)
 TESTS_remote := $(call scripts,tests/remote)
 TESTS_packaging := $(call scripts,tests/packaging)
 TESTS_interop := $(call scripts,tests/interop)
+TESTS_virtual := $(call scripts,tests/virtual)
 TESTS_servers := $(call scripts,tests/servers)
 TIERS := net web remote packaging servers
 TESTS_rest := $(filter-out $(TESTS_gate),$(foreach t,$(TIERS),$(TESTS_$(t))))
@@ -68,6 +69,9 @@ check:
 # check-interop needs Go and downloads its modules, so check-all does not include it.
 $(sort check-unit check-interop $(TIERS:%=check-%)): check-%:
 	$(recursive)$(Q)$(call run_tests,$*)
+# This tier needs the kernel for virtual time, so check-all does not include it.
+check-virtual: kernel
+	$(recursive)$(Q)$(call run_tests,virtual)
 check-gate:
 	$(recursive)$(Q)$(call run_tests,gate,net web remote)
 check-rest:
@@ -155,4 +159,4 @@ accuracy: deps-accuracy
 		$(call restore_owner,build gossipnet results)
 
 .PHONY: unit tools test-programs check check-unit check-interop $(TIERS:%=check-%) check-gate check-rest \
-	check-all check-vm check-sanitizers fuzz interop-node gallery bench accuracy
+	check-all check-virtual check-vm check-sanitizers fuzz interop-node gallery bench accuracy

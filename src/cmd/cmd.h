@@ -15,9 +15,10 @@ struct gn_options {
 	size_t n_sets;
 	bool has_seed;
 	uint64_t seed;
-	const char *kernel;				       /* --kernel; NULL: auto */
+	const char *kernel;				       /* --kernel, --virtual-time; NULL: auto */
 	const char *shaper;				       /* --shaper; NULL: auto */
 	const char *keep_data;				       /* --keep-data; NULL if absent */
+	bool virtual_time;				       /* --virtual-time */
 	bool trust;					       /* --trust */
 	bool no_report;					       /* --no-report */
 	bool schema;					       /* --schema */
@@ -53,7 +54,7 @@ struct gn_options {
 	gn_dur budget;				     /* --for; 0 if absent */
 	char **command;				     /* the words after -- in `run`, or NULL */
 	const char *in, *junit;			     /* --in, --junit; NULL if absent */
-	bool free_ports, end;			     /* --free-ports, --end */
+	bool free_ports, end, capture;		     /* --free-ports, --end, --capture */
 	int verbosity;				     /* -1 with -q, 1 with -v, otherwise 0 */
 };
 
@@ -95,7 +96,7 @@ struct gn_command_row {
 #define GN_COMMANDS(ROW) \
 	ROW(run, MAIN, "run", "TOPO [-- CMD...]", "build the network, run it in real time, and store the result", \
 	    "output seed set " GN_COMPOSE_OPTIONS " kernel shaper keep-data no-report view listen no-open " \
-	    "in free-ports junit on machines with secret-file agent-image", 1, 1) \
+	    "virtual-time in free-ports junit on machines with secret-file agent-image", 1, 1) \
 	ROW(view, MAIN, "view", "[RUN]", "show a running or finished run, or all runs, in the browser", \
 	    "listen no-open", 0, 1) \
 	ROW(exec, MAIN, "exec", "RUN NODES -- CMD...", "run a command inside nodes of a running network", \
@@ -104,11 +105,13 @@ struct gn_command_row {
 	    "", 2, 1 << 20) \
 	ROW(hunt, MAIN, "hunt", "TOPO", "search for faults that break a topology, and shrink them to a file", \
 	    "output seed set " GN_COMPOSE_OPTIONS " for runs findings maximize live cores fresh kernel shaper " \
-	    "strict machine machines queue password-file ca-file with", 1, 1) \
-	ROW(sim, MAIN, "sim", "TOPO", "simulate the topology in virtual time and store the result", \
+	    "virtual-time strict machine machines queue password-file ca-file with", 1, 1) \
+	ROW(sim, MAIN, "sim", "TOPO", "simulate the topology and store the result", \
 	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
-	    "output runs shaper machine machines queue password-file ca-file with", 1, 1) \
+	    "output runs shaper virtual-time machine machines queue password-file ca-file with", 1, 1) \
+	ROW(replay, RUN, "replay", "RUN", "repeat a run in virtual time exactly, or stop it and show its processes", \
+	    "output at capture trust no-report", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
 	ROW(cache, RUN, "cache", "[clear | add IMAGE]", "list or remove cached simulation results and images", \
@@ -116,7 +119,7 @@ struct gn_command_row {
 	ROW(validate, TOPOLOGY, "validate", "TOPO", "check a topology file and report all errors", \
 	    "seed set " GN_COMPOSE_OPTIONS " schema", 0, 1) \
 	ROW(plan, TOPOLOGY, "plan", "TOPO", "print the network and schedule that a topology describes", \
-	    "seed set " GN_COMPOSE_OPTIONS " kernel shaper on machines secret-file", 1, 1) \
+	    "seed set " GN_COMPOSE_OPTIONS " kernel shaper virtual-time on machines secret-file", 1, 1) \
 	ROW(import, TOPOLOGY, "import", "FILE", "convert a latency table or another tool's file to a topology", \
 	    "output delay unit one-way encoding model set " GN_COMPOSE_OPTIONS, 1, 1) \
 	ROW(regions, TOPOLOGY, "regions", "", "list the cities and cloud regions that gossipnet knows", "", 0, 0) \
@@ -238,6 +241,9 @@ enum gn_purpose {
  * file have been printed. */
 int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpose purpose,
 		    struct gn_topology **ret, struct gn_err *err);
+
+/* Refuse virtual time under sudo, and warn root. Return: 0 or -EINVAL. */
+int gn_check_virtual_time_user(struct gn_err *err);
 
 /* Refuse the options that need --on, or conflict with it. Return: 0 or -EINVAL. */
 int gn_options_check_on(const struct gn_options *o, struct gn_err *err);

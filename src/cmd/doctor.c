@@ -14,6 +14,7 @@
 #include "live/net/daemons/daemon.h"
 #include "live/net/network.h"
 #include "live/node/exchange/exchange.h"
+#include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
 #include "topo/load/load.h"
 #include "util/aead.h"
@@ -146,10 +147,13 @@ static void examine_tools(int guest)
 		{ "traceroute", "traceroute", "the traceroute job (job 5) of Miminet networks" },
 	};
 	struct gn_err why = { "" };
+	GN_CLEANUP(gn_free_p) char *kernel = NULL;
 
 	printf("\nTools\n");
 	print_finding("User-Mode Linux", guest, "features that this kernel lacks, and --kernel uml",
 		      "install the package user-mode-linux");
+	print_finding("virtual-time kernel", gn_virtual_kernel_find(&kernel, &why),
+		      "--virtual-time and replay", why.text);
 	for (size_t i = 0; i < GN_ARRAY_LEN(tools); i++) {
 		GN_CLEANUP(gn_free_p) char *install = gn_format("install the package %s", tools[i].package);
 

@@ -43,7 +43,7 @@ static int parse_limits(const struct gn_options *o, struct gn_hunt_options *ret,
 	      : gn_option_count("findings", o->findings, 1, GN_FINDINGS_MAX, &limits[GN_HUNT_FINDINGS], err);
 	r = r ? r : gn_option_count("cores", o->cores, 1, GN_HUNT_PARALLEL_MAX, &cores, err);
 	ret->cores = (uint32_t)cores;
-	ret->has_cores = o->cores;
+	ret->has_cores = o->cores || o->virtual_time; /* such a run keeps one core busy */
 	return r;
 }
 
@@ -53,7 +53,7 @@ static int choose_backend(const struct gn_options *o, const struct gn_topology *
 {
 	struct gn_err why;
 
-	*ret_live = o->live || gn_topology_check_sim(t, &why);
+	*ret_live = o->live || o->virtual_time || gn_topology_check_sim(t, &why);
 	if (!*ret_live && (o->kernel || o->shaper))
 		return gn_fail(err, -EINVAL,
 			       "--%s applies only to live runs, and %s is simulated; add --live",
@@ -62,7 +62,7 @@ static int choose_backend(const struct gn_options *o, const struct gn_topology *
 		return gn_fail(err, -EINVAL, "--kernel applies only to this machine; give it to the workers");
 	if (!is_remote && o->with[0])
 		return gn_fail(err, -EINVAL, "--with also needs --queue or --machine");
-	if (*ret_live && !o->live)
+	if (*ret_live && !o->live && !o->virtual_time)
 		gn_log(GN_LOG_INFO, "hunting with live runs: %.*s", (int)strcspn(why.text, ";"), why.text);
 	return 0;
 }
@@ -154,9 +154,11 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 	struct gn_hunt_options ho = {
 		.fresh = o->fresh, .is_strict = o->strict, .context = &c, .on_progress = on_progress
 	};
-	struct gn_subject_options so = {
-		.metric = o->maximize, .kernel = o->kernel, .shaper = o->shaper, .trust = o->trust
-	};
+	struct gn_subject_options so = { .has_virtual_time = o->virtual_time,
+					 .metric = o->maximize,
+					 .kernel = o->kernel,
+					 .shaper = o->shaper,
+					 .trust = o->trust };
 	struct gn_subject *subject = NULL;
 	int r = parse_limits(o, &ho, err);
 

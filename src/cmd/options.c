@@ -7,6 +7,9 @@
 #include "cmd/cmd.h"
 #include "config/scalar.h"
 #include "config/units.h"
+#include "live/uml/virtual_kernel.h"
+#include "util/log.h"
+#include "util/privileges.h"
 
 int gn_option_count(const char *option, const char *text, uint64_t min, uint64_t max, uint64_t *ret,
 		    struct gn_err *err)
@@ -136,6 +139,9 @@ static const struct option_row {
 	  TO(env_files), .repeats = true },
 	{ 0, "kernel", "WHICH", "kernel to run the network on: auto (default), host or uml", TO(kernel),
 	  .choices = { "auto", "host", "uml" } },
+	{ 0, "virtual-time", NULL, "run the programs in virtual time, so that the run repeats exactly",
+	  TO(virtual_time) },
+	{ 0, "capture", NULL, "also capture the packets of all links", TO(capture) },
 	{ 0, "shaper", "WHICH", "link shaper of live runs: auto (default), netem or user", TO(shaper),
 	  .choices = { "auto", "netem", "user" } },
 	{ 0, "keep-data", "WHEN", "keep the nodes' files: always (default), failed or never", TO(keep_data),
@@ -313,6 +319,37 @@ static int bad_option(const struct gn_command_row *c, int argc, char **argv, int
 		       word, c->name);
 }
 
+int gn_check_virtual_time_user(struct gn_err *err)
+{
+	if (gn_sudo_uid())
+		return gn_fail(
+			err, -EINVAL,
+			"virtual time needs no root, and its guest kernel does not confine the programs; run "
+			"gossipnet without sudo");
+	if (!geteuid())
+		gn_log(GN_LOG_WARNING,
+		       "in virtual time, a hostile program could leave the guest kernel and act as root");
+	return 0;
+}
+
+/* The lower layers know virtual time as a third kernel. */
+static int choose_virtual_kernel(struct gn_options *o, struct gn_err *err)
+{
+	const char *other = o->kernel		  ? "--kernel"
+			    : o->on		  ? "--on"
+			    : o->machine	  ? "--machine"
+			    : o->broker.addresses ? "--queue"
+						  : NULL;
+
+	if (other)
+		return gn_fail(
+			err, -EINVAL,
+			"--virtual-time uses a kernel of its own on this machine; remove that option or %s",
+			other);
+	o->kernel = GN_VIRTUAL_KERNEL;
+	return gn_check_virtual_time_user(err);
+}
+
 static int parse_options(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o,
 			 int *ret_first, struct gn_err *err)
 {
@@ -346,7 +383,7 @@ static int parse_options(const struct gn_command_row *c, int argc, char **argv, 
 			return r;
 	}
 	*ret_first = optind;
-	return 0;
+	return o->virtual_time ? choose_virtual_kernel(o, err) : 0;
 }
 
 /* The step in `fault RUN clock -5s` is not an option, so its sign is hidden from getopt_long(). */

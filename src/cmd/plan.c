@@ -32,8 +32,11 @@ static int explain_live_run(const struct gn_options *o, const struct gn_topology
 	fflush(stdout);
 	if (!r)
 		gn_log(GN_LOG_INFO, "a live run would use shaper: %s, kernel: %s%s%s",
-		       gn_shaper_kind_name(e.shaper), e.is_guest ? "guest" : "host", *reason.text ? "; " : "",
-		       reason.text);
+		       gn_shaper_kind_name(e.shaper),
+		       e.has_virtual_time ? "guest, in virtual time"
+		       : e.is_guest	  ? "guest"
+					  : "host",
+		       *reason.text ? "; " : "", reason.text);
 	return r;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The commands that execute a topology: `gossipnet sim` in virtual time, and `gossipnet run` live. */
+/* The commands that execute a topology: `gossipnet sim` in the simulator, and `gossipnet run` live. */
 #include <string.h>
 #include <sys/stat.h>
 

@@ -103,8 +103,10 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 	GN_CLEANUP(gn_free_p) char *dir = NULL;
 
 	plan->shaper = o->shaper;
-	if (o->shaper && !has_live_runs(plan))
-		return gn_fail(err, -EINVAL, "--shaper applies only to live runs, and %s has none", argv[1]);
+	plan->has_virtual_time = o->virtual_time;
+	if ((o->shaper || o->virtual_time) && !has_live_runs(plan))
+		return gn_fail(err, -EINVAL, "--%s applies only to live runs, and %s has none",
+			       o->shaper ? "shaper" : "virtual-time", argv[1]);
 	r = gn_study_directory(plan, o->output, &dir, err);
 	if (r == 0)
 		r = gn_signals_open(&s.signals, err);

@@ -15,7 +15,7 @@ enum { TEST_ATTEMPT = 1 << 16, REPEAT_ATTEMPT = 2 << 16, LONE_ATTEMPT = 3 << 16 
 /* Polishing ends once the steps of a live shrinker add up to this time or to this many runs. Planned
  * durations count instead of the clock, so that a resumed hunt takes the same steps. */
 #define POLISH_TIME (80 * GN_SEC)
-enum { POLISH_RUNS = 50 };
+enum { POLISH_RUNS = 50, VIRTUAL_SPEED = 10 };
 
 struct investigation {
 	struct gn_hunter *h;
@@ -48,8 +48,9 @@ static uint64_t decisive_in_tests(const struct investigation *v)
 {
 	const uint32_t p = v->f->property;
 
-	return v->h->pool && p != GN_NONE && v->h->o->subject->properties[p].is_about_reads ? UINT64_C(1) << p
-											    : 0;
+	return v->h->pool && !v->h->is_exact && p != GN_NONE && v->h->o->subject->properties[p].is_about_reads
+		       ? UINT64_C(1) << p
+		       : 0;
 }
 
 /* A candidate is accepted if it fails in @failures of its @runs. */
@@ -126,7 +127,7 @@ static int first_accepted(struct investigation *v, const struct gn_candidate *c,
 		i += run == t.first[i + 1];
 		all[run] = c[i];
 		all[run].decisive = decisive_in_tests(v);
-		all[run].attempt = v->h->live ? TEST_ATTEMPT + run - t.first[i] : 0;
+		all[run].attempt = v->h->is_exact ? 0 : TEST_ATTEMPT + run - t.first[i];
 	}
 	t.runs.candidates = all;
 	t.runs.outcomes = outcomes;
@@ -213,11 +214,11 @@ static int save_progress(struct investigation *v, const struct gn_candidate *c, 
 
 /* One live failure may be chance. A removal is worth a slightly lower rate of failure, but no other change
  * is. */
-static struct quorum quorum_for(const struct gn_shrinker *s, bool is_removal)
+static struct quorum quorum_for(const struct investigation *v, bool is_removal)
 {
-	if (!s->live)
+	if (v->h->is_exact)
 		return (struct quorum){ 1, 1 };
-	return !is_removal ? (struct quorum){ 3, 3 } : (struct quorum){ s->is_flaky ? 2 : 3, 4 };
+	return !is_removal ? (struct quorum){ 3, 3 } : (struct quorum){ v->shrinker.is_flaky ? 2 : 3, 4 };
 }
 
 static int first_failing(void *context, const struct gn_candidate *c, uint32_t n, const bool *is_removal,
@@ -230,11 +231,11 @@ static int first_failing(void *context, const struct gn_candidate *c, uint32_t n
 	    (v->shrinker.is_flaky || v->planned >= POLISH_TIME || v->f->shrink_runs >= POLISH_RUNS))
 		return (int)n;
 	for (uint32_t i = 0; i < n; i++)
-		quorums[i] = quorum_for(&v->shrinker, is_removal[i]);
+		quorums[i] = quorum_for(v, is_removal[i]);
 	const int first = first_accepted(v, c, quorums, n, err);
 	const gn_dur step = c->duration - c->cut + v->f->outcome.extended;
 
-	v->planned += (uint32_t)first < n ? 2 * step : step;
+	v->planned += v->h->is_exact ? step / VIRTUAL_SPEED : (uint32_t)first < n ? 2 * step : step;
 	if ((uint32_t)first >= n)
 		return first;
 	v->shrinker.is_flaky &= is_removal[first];
@@ -359,7 +360,9 @@ static int adopt(struct investigation *v, struct gn_candidate c, uint32_t least,
 	struct gn_finding *f = v->f;
 	struct gn_trial_outcome outcomes[LIVE_REPEATS];
 	const struct gn_hunter_runs runs = { .outcomes = outcomes,
-					     .n = v->h->live ? LIVE_REPEATS : 1,
+					     .n = !v->h->is_exact ? LIVE_REPEATS
+						  : v->h->live	  ? 2
+								  : 1,
 					     .keeps = true };
 	/* Two findings can have the same schedule, and each needs a result of its own. */
 	const uint32_t first = REPEAT_ATTEMPT + v->h->result->n_findings * LIVE_REPEATS;
@@ -370,6 +373,8 @@ static int adopt(struct investigation *v, struct gn_candidate c, uint32_t least,
 		f->shrunk = c;
 		f->repeats = t.valid;
 		f->failures = t.failures;
+		f->is_exact = runs.n == 2 && t.failures == 2 &&
+			      outcomes[0].notes.digest == outcomes[1].notes.digest;
 	}
 	const struct gn_trial_outcome *chosen = t.failures >= least ? t.failure : NULL;
 
@@ -388,9 +393,10 @@ static int adopt_most_reliable(struct investigation *v, struct gn_err *err)
 	int r = adopt(v, f->shrunk, 0, err);
 
 	for (int stage = GN_SHRINK_STAGES - 1;
-	     !r && v->h->live && stage >= 0 && f->failures * LIVE_REPEATS < expected * f->repeats; stage--)
+	     !r && !v->h->is_exact && stage >= 0 && f->failures * LIVE_REPEATS < expected * f->repeats;
+	     stage--)
 		r = adopt(v, v->before[stage], f->failures ? f->failures + 3 : 1, err);
-	if (r || !f->shrunk.faults.n || f->property == GN_NONE || !v->h->live || f->failures >= RELIABLE)
+	if (r || !f->shrunk.faults.n || f->property == GN_NONE || v->h->is_exact || f->failures >= RELIABLE)
 		return r;
 	/* A rare failure may have nothing to do with the faults. */
 	struct gn_candidate faultless = f->shrunk;
@@ -459,7 +465,7 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_
 	h->phase = "shrinking";
 	int r = save_progress(&v, &f->shrunk, err), saved = 0;
 
-	if (!r && h->live && (f->shrunk.faults.n || f->outcome.notes.is_strained))
+	if (!r && !h->is_exact && (f->shrunk.faults.n || f->outcome.notes.is_strained))
 		r = measure_recurrence(&v, err);
 	if (!r && !f->is_unconfirmed)
 		r = shrink(&v, &same, err);
@@ -511,7 +517,7 @@ static int is_slow(struct gn_hunter *h, struct gn_finding *seen, struct gn_err *
 {
 	struct gn_finding f = *seen;
 
-	if (!h->live)
+	if (h->is_exact)
 		return 1;
 	f.shrunk.extension = 0;
 	const int r = recurs(&(struct investigation){ .h = h, .f = &f }, &f.shrunk, RECURRENCES, err);

@@ -58,6 +58,7 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 	struct gn_hunter h = { .o = o,
 			       .result = ret,
 			       .live = o->subject->options.live,
+			       .is_exact = !o->subject->options.live || o->subject->options.has_virtual_time,
 			       .begun = gn_now(),
 			       .last_progress = gn_now(),
 			       .phase = "hunting" };

@@ -53,6 +53,7 @@ struct gn_finding {
 	bool is_unfinished;	    /* the hunt ended before it had shrunk and repeated the schedule */
 	bool is_unconfirmed;	    /* no repeat has failed, so the schedule is not shrunk */
 	bool has_report;
+	bool is_exact;	      /* two runs in virtual time have made the same system calls */
 	uint32_t other_kinds; /* mask of the kinds in other schedules that shrank to the same shape */
 	struct gn_trial_outcome outcome; /* of a run of the shrunk schedule */
 };

@@ -29,6 +29,7 @@ struct gn_hunter {
 	struct gn_hunt_result *result;
 	struct gn_journal *journal;
 	bool live;
+	bool is_exact; /* a repeat would have the same outcome: the runs are simulated, or in virtual time */
 	struct gn_live_pool *pool; /* NULL unless the runs are live and local */
 	/* Offers the pool the runs that the search will need next; NULL while the search is suspended. */
 	int (*look_ahead)(struct gn_hunter *h, struct gn_err *err);

@@ -160,8 +160,9 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 		ret->value = gn_db_is_null(q, 4) ? NAN : sqlite3_column_double(q, 4);
 		ret->censored = sqlite3_column_int(q, 5);
 		ret->extended = (gn_dur)sqlite3_column_int64(q, 10);
-		if (sqlite3_column_bytes(q, 11) == sizeof(ret->notes))
-			memcpy(&ret->notes, sqlite3_column_blob(q, 11), sizeof(ret->notes));
+		if (sqlite3_column_bytes(q, 11)) /* older notes are shorter */
+			memcpy(&ret->notes, sqlite3_column_blob(q, 11),
+			       GN_MIN((size_t)sqlite3_column_bytes(q, 11), sizeof(ret->notes)));
 		snprintf(ret->reasons, sizeof(ret->reasons), "%s", reasons ? reasons : "");
 	}
 	sqlite3_reset(q);

@@ -31,7 +31,7 @@ void gn_hunter_plan_probe(struct gn_hunter *h)
 	const bool haste_sufficed =
 		gn_hunter_recall(h, &hasty, &o) && o.notes.pace.start && o.notes.pace.failover != GN_NEVER;
 
-	p->is_hasty = hasty.probe < patient.probe && !gn_hunter_recall(h, &patient, &o) &&
+	p->is_hasty = !h->is_exact && hasty.probe < patient.probe && !gn_hunter_recall(h, &patient, &o) &&
 		      (haste_sufficed || h->o->limits[GN_HUNT_TIME] < GN_PATIENT_BUDGET);
 	p->limit = p->is_hasty ? hasty.probe : patient.probe;
 	p->is_pending = true;

@@ -167,9 +167,12 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 		"SELECT 1 FROM fidelity WHERE verdict <> 'valid' AND (what GLOB 'cpu_*' OR what = 'program_wait')"
 		" OR what = 'cpu_pressure' AND value > 0.5";
 	const struct gn_row own_entries = GN_ROW(gn_integer(e->s->n_entries));
+	char digest[32];
 
+	gn_run_meta(e->db, "system_calls_digest", digest, sizeof(digest));
 	return (struct gn_trial_notes){ .futile = (uint32_t)gn_db_number(e->db, futile, own_entries),
 					.deposing = (uint32_t)gn_db_number(e->db, deposing, own_entries),
+					.digest = strtoull(digest, NULL, 10),
 					.is_invalid = !is_valid,
 					.is_strained =
 						!is_valid || gn_db_number(e->db, strained, GN_NO_ARGS) };

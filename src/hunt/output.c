@@ -83,6 +83,11 @@ void gn_finding_print_repeats(const struct gn_subject *s, const struct gn_findin
 			verb, f->failures, f->repeats);
 	else if (f->is_unfinished)
 		fputs("the hunt ended before it had shrunk and repeated this run", out);
+	else if (f->is_exact)
+		fputs("it replays exactly in virtual time", out);
+	else if (s->options.has_virtual_time && f->repeats)
+		fprintf(out, "it %s in %u of %u repeats, which were not equal; gossipnet replay shows why",
+			verb, f->failures, f->repeats);
 	else if (s->options.live && !f->repeats)
 		fputs("no repeat could be judged", out);
 	else if (s->options.live)
@@ -326,7 +331,10 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 				gn_plural(r->n_unconfirmed));
 		fputs(" in ", out);
 	}
-	fprintf(out, "%u %s run%s (%s)\n", c->runs, o->subject->options.live ? "live" : "simulated",
+	fprintf(out, "%u %s run%s (%s)\n", c->runs,
+		o->subject->options.has_virtual_time ? "virtual-time"
+		: o->subject->options.live	     ? "live"
+						     : "simulated",
 		gn_plural(c->runs), gn_duration(spent, (int64_t)r->spent));
 	print_properties(o->subject, c, out);
 	if (r->probe.limit && !r->probe.is_pending)

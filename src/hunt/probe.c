@@ -20,6 +20,7 @@ struct probe {
 	const struct gn_space *s;
 	const char *dir;
 	gn_dur limit;
+	bool is_stepped;
 	struct gn_channel *channel;
 	struct gn_acted status; /* the time of the run, and the status of each node */
 	sqlite3 *db;
@@ -165,7 +166,10 @@ static gn_dur await(struct probe *p, condition *is_met, gn_dur limit)
 	gn_dur took = GN_NEVER;
 
 	do {
-		poll(NULL, 0, POLL_MS);
+		if (p->is_stepped)
+			act(p, GN_ADVANCE_VERB);
+		else
+			poll(NULL, 0, POLL_MS);
 		act(p, GN_INSPECT_VERB "0");
 		sqlite3_close(gn_steal_ptr(&p->db));
 		p->error = p->error ?: gn_result_open(p->dir, &p->db, p->err);
@@ -262,9 +266,10 @@ static void probe_done(struct probe *p)
 	sqlite3_close(p->db);
 }
 
-int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, struct gn_pace *ret, struct gn_err *err)
+int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, bool is_stepped, struct gn_pace *ret,
+	     struct gn_err *err)
 {
-	GN_CLEANUP(probe_done) struct probe p = { s, dir, limit, .victim = GN_NONE, .err = err };
+	GN_CLEANUP(probe_done) struct probe p = { s, dir, limit, is_stepped, .victim = GN_NONE, .err = err };
 	struct gn_running_found run;
 	struct gn_running_server server;
 

@@ -11,7 +11,8 @@
 /* Return a duration for the run of a probe that waits at most @limit for a failover. */
 gn_dur gn_probe_duration(const struct gn_space *s, gn_dur limit);
 
-/* Probe the run with the result directory @dir. Return: 0; -EAGAIN if the run has not begun; or another
- * -Exxx, in which case @ret has the times that were measured before. */
-int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, struct gn_pace *ret,
+/* Probe the run with the result directory @dir. @is_stepped is as in struct gn_replay_options. Return: 0;
+ * -EAGAIN if the run has not begun; or another -Exxx, in which case @ret has the times that were measured
+ * before. */
+int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, bool is_stepped, struct gn_pace *ret,
 	     struct gn_err *err);

@@ -22,8 +22,11 @@ static const char *replay_command(const struct gn_hunt_options *o, const struct 
 	moved.load.file = path;
 	if (!moved.options.live)
 		return "sim";
-	return !gn_trial_load(&moved, &faultless, &t, NULL) && gn_live_check_trust(t, NULL) ? "run --trust"
-											    : "run";
+	const bool needs_trust = !gn_trial_load(&moved, &faultless, &t, NULL) && gn_live_check_trust(t, NULL);
+
+	if (moved.options.has_virtual_time)
+		return needs_trust ? "run --virtual-time --trust" : "run --virtual-time";
+	return needs_trust ? "run --trust" : "run";
 }
 
 static int write_finding(const void *context, FILE *out, struct gn_err *err GN_UNUSED)

@@ -246,7 +246,8 @@ static int examine(struct gn_hunter *h, const struct gn_hunter_runs *batch, stru
 		o->broken &= ~premature;
 		o->notes.is_invalid |= premature != 0;
 		h->result->coverage.premature += premature != 0;
-		if (h->pool && !c->number && o->status == GN_TRIAL_REFUSED && (r = retry_alone(h, c, o, err)))
+		if (h->pool && !h->is_exact && !c->number && o->status == GN_TRIAL_REFUSED &&
+		    (r = retry_alone(h, c, o, err)))
 			break;
 		if (wants_real_disks(h, o) && ((r = try_real_disks(h, *c, err)) || h->uses_real_disks))
 			break;
@@ -317,11 +318,11 @@ static int adopt_pace(struct gn_hunter *h, struct gn_err *err)
 }
 
 /* A probe can take minutes, so the pool meanwhile searches with the file's times, which suit most clusters.
- * That would waste a small budget of runs. Other machines execute one batch at a time, so their probe gets
- * only half of the time. */
+ * That would waste a small budget of runs, and make a hunt in virtual time depend on the probe's speed. Other
+ * machines execute one batch at a time, so their probe gets only half of the time. */
 static int measure(struct gn_hunter *h, struct gn_err *err)
 {
-	const bool searches = h->pool && gn_hunter_runs_left(h) > 2 * LOOK_AHEAD;
+	const bool searches = h->pool && !h->is_exact && gn_hunter_runs_left(h) > 2 * LOOK_AHEAD;
 	gn_dur took;
 
 	gn_agenda_reset(h);

@@ -21,6 +21,7 @@ struct gn_trial_notes {
 	uint32_t deposing;   /* the faults on a role during which another node became a leader */
 	bool is_invalid;
 	bool is_strained; /* the run was invalid, or short of CPU time */
+	uint64_t digest;  /* of the system calls of a run in virtual time */
 };
 
 struct gn_trial_outcome {

@@ -141,7 +141,9 @@ static void probe_run(void *watch, pid_t pid)
 {
 	struct gn_watch *w = watch;
 	struct gn_err why;
-	const int r = w->has_probed ? -EAGAIN : gn_probe(w->space, w->dir, w->probe, &w->pace, &why);
+	const int r = w->has_probed ? -EAGAIN
+				    : gn_probe(w->space, w->dir, w->probe,
+					       w->subject->options.has_virtual_time, &w->pace, &why);
 
 	if (r == -EAGAIN)
 		return;
@@ -169,6 +171,7 @@ int gn_watch_run(struct gn_watch *w, struct gn_err *err)
 					   .trust = s->options.trust,
 					   .wanted = { .quiet = true, .no_report = true },
 					   .control = w->control,
+					   .replay.is_stepped = w->probe,
 					   .context = w };
 	const int r = gn_study_run_live(&o, w->probe ? probe_run : poll_run, err);
 

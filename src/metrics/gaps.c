@@ -53,7 +53,7 @@ int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, 
 	static const char gaps[] =
 		"SELECT " GN_GAP_TEXT_SQL
 		", n.id, t_ns, entry FROM gap LEFT JOIN node AS n ON id = node AND n.kind = 'host'"
-		" WHERE iif(?1, causes, hides) IN ('all', 'records', ?2, ?4) AND (?3 OR entry IS NULL) ORDER BY gap.rowid";
+		" WHERE iif(?1, causes, hides) IN ('all', 'records', ?2, ?4, ?5) AND (?3 OR entry IS NULL) ORDER BY gap.rowid";
 	const bool has_failed = j->outcome == GN_CHECK_FAILED;
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
 	int r = 0;
@@ -63,7 +63,8 @@ int gn_judge_gaps(sqlite3 *db, const struct gn_check *c, bool needs_all_faults, 
 	GN_EACH_ROW (q, db, gaps,
 		     GN_ROW(gn_integer(has_failed), gn_text(limits_timing(c) ? "timing" : ""),
 			    gn_integer(needs_all_faults),
-			    gn_text(gn_check_forbids_wrong_data(c) ? "" : "progress")),
+			    gn_text(gn_check_forbids_wrong_data(c) ? "" : "progress"),
+			    gn_text(c->percentile ? "latency" : "")),
 		     r, err) {
 		if (!f.all)
 			r = gn_recorded_faults_read(db, &f, err)

@@ -40,6 +40,8 @@ static char *value_of(sqlite3 *db, const struct setting *setting)
 {
 	char text[256], number[GN_NUMBER_MAX];
 
+	if (setting == &settings[GN_SETTING_BACKEND] && gn_run_meta_is(db, "time", "virtual"))
+		return gn_strdup("virtual time");
 	if (!gn_run_meta(db, setting->key, text, sizeof(text)))
 		return gn_strdup(setting->absent);
 	switch (setting->kind) {

@@ -357,6 +357,7 @@ static const char *const setup_lines[] = {
 	/* the protocol parameters that the topology file did not set */
 	"SELECT 'by default: ' || group_concat(key || ' ' || value, ', ') FROM"
 	" (SELECT key, value FROM parameter WHERE written = 0 ORDER BY key)",
+	"SELECT 'time: virtual, in which computation and disks take no time' FROM meta WHERE key = 'time'",
 	/* what shaped the links of a live run, unless netem had no link to shape */
 	"SELECT 'shaper: ' || s.value || ', kernel: ' || w.value || coalesce('; ' || nullif(r.value, ''), '')"
 	" FROM meta s, meta w, meta r WHERE s.key = 'shaper' AND w.key = 'where' AND r.key = 'shaper_reason'"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * The simulator: runs the same topology and the same protocol code as a live run, in virtual time.
+ * The simulator: runs the same topology and the same protocol code as a live run, in simulated time.
  *
  * Timers, datagrams and faults are processed in order of time, and at equal times in the order in which
  * they were scheduled. The same topology and seed give identical results on any machine and with any

@@ -11,8 +11,9 @@
 #include "topo/topology.h"
 #include "util/cleaner.h"
 
-#define GN_CAPTURE_FILE "packets.pcapng"
-#define GN_START_FAILED "start-failed" /* the file that marks the directory of a run that did not start */
+#define GN_CAPTURE_FILE	 "packets.pcapng"
+#define GN_SNAPSHOT_FILE "processes.txt" /* of a replay that was stopped */
+#define GN_START_FAILED	 "start-failed"	 /* the file that marks the directory of a run that did not start */
 
 struct gn_result_dir {
 	char *path;  /* absolute path; owned */

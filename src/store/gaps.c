@@ -59,6 +59,8 @@ static const struct kind {
 		.hides = "all", .causes = "all" },
 	[GN_GAP_FOREIGN_SYNC] = { "foreign sync", "came after a sync outside the node had saved its data",
 		"use \"sync -f\" in the other nodes, or repeat the run", .hides = "all" },
+	[GN_GAP_VIRTUAL_TIME] = { "virtual time", "lacks the time of computation and disks, which virtual time omits",
+		"check it without --virtual-time", .hides = "latency" },
 };
 /* clang-format on */
 

@@ -168,6 +168,8 @@ static int create(struct gn_study_database *d, struct gn_err *err)
 		r = execute(d, gn_study_tables, err);
 	if (!r)
 		r = write_meta(d, err);
+	if (!r && d->plan->has_virtual_time)
+		r = insert(d, ADD_META, GN_ROW(gn_text("time"), gn_text("virtual")), err);
 	if (!r && d->plan->shaper)
 		r = insert(d, ADD_META, GN_ROW(gn_text("shaper"), gn_text(d->plan->shaper)), err);
 	for (uint32_t i = 0; !r && i < p->n_axes; i++)
@@ -289,10 +291,23 @@ static int check_same_shaper(struct gn_study_database *d, struct gn_err *err)
 	return r;
 }
 
+static int check_same_time(struct gn_study_database *d, struct gn_err *err)
+{
+	const bool was_virtual = gn_run_meta_is(d->db, "time", "virtual");
+
+	if (was_virtual == d->plan->has_virtual_time)
+		return 0;
+	return gn_fail(
+		err, -EINVAL,
+		"this study was started %s --virtual-time, and its runs must not mix the two kinds of time; "
+		"choose another directory with -o",
+		was_virtual ? "with" : "without");
+}
+
 /* Version 0.4.0 recorded no builds, so runs without one are attributed to the version in `meta`. */
 static int resume(struct gn_study_database *d, struct gn_err *err)
 {
-	int r = check_same_study(d, err);
+	int r = check_same_study(d, err) ?: check_same_time(d, err);
 
 	if (!r)
 		r = execute(

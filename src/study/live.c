@@ -140,10 +140,9 @@ int gn_study_measure_result(const struct gn_topology *t, const char *dir, struct
 
 /* ---- the run ---- */
 
-int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char *shaper, const char *dir,
+int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char *shaper, const char *files,
 		     struct gn_study_outcome *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *files = gn_format("%s/live", dir);
 	const struct gn_live_options o = { .topology = t,
 					   .output = files,
 					   .kernel = kernel,

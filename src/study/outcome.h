@@ -42,7 +42,7 @@ int gn_study_simulate(const struct gn_topology *t, struct gn_study_outcome *ret,
 /**
  * gn_study_emulate() - execute one live run of a study in a child process and read its measurements.
  * @kernel, @shaper: as in struct gn_live_options.
- * @dir: the study's directory, which holds the run's temporary files.
+ * @files: the path of the run's result directory, which remains only after a failure.
  * @ret: zeroed by the caller, who frees @ret->times even after a failure.
  *
  * If the emulation was too inaccurate (fidelity verdict "invalid"), the run is repeated, up to three
@@ -50,7 +50,7 @@ int gn_study_simulate(const struct gn_topology *t, struct gn_study_outcome *ret,
  *
  * Return: 0, or -Exxx with an error message.
  */
-int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char *shaper, const char *dir,
+int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char *shaper, const char *files,
 		     struct gn_study_outcome *ret, struct gn_err *err);
 
 struct gn_live_options;

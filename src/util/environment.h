@@ -16,9 +16,10 @@ enum gn_shaper_kind { GN_SHAPER_NETEM, GN_SHAPER_USER };
 
 struct gn_environment {
 	enum gn_shaper_kind shaper;
-	bool is_guest;	   /* the network is inside the User-Mode Linux guest kernel */
-	bool is_rootless;  /* the run has its capabilities from a user namespace that it creates itself */
-	bool is_real_root; /* root in the initial user namespace, to which RLIMIT_NPROC does not apply */
+	bool is_guest;	       /* the network is inside the User-Mode Linux guest kernel */
+	bool has_virtual_time; /* in that guest, the clock advances only while all processes wait */
+	bool is_rootless;      /* the run has its capabilities from a user namespace that it creates itself */
+	bool is_real_root;     /* root in the initial user namespace, to which RLIMIT_NPROC does not apply */
 	bool shares_page_cache; /* readers of run.db share the page cache and file locks with its writer */
 	bool shares_session;	/* the shaper may not raise its priority; see gn_priority_share_session() */
 	bool owns_sysctls;	/* nothing but this run depends on the kernel's settings */

@@ -83,8 +83,8 @@ def has_symptom(name, result):
     return all(any(re.search(pattern, text, re.MULTILINE) for text in texts) for pattern in ENTRIES[name])
 
 
-def run_once(name, control, seed, work):
-    status, result = gossipnet("run", name, control, seed, work, "--no-report")
+def run_once(args, name, control, seed, work):
+    status, result = gossipnet("run", name, control, seed, work, "--no-report", *args.time_options)
     if status != 0 and has_symptom(name, result):
         outcome = "reproduced"
     elif status == 0 or status == INVALID and has_passed(result):
@@ -115,8 +115,8 @@ def run(args, work):
     good = True
     heading("entry", "kind", "reproduced", "passed", "other", "control: reproduced", "passed", "other")
     with ThreadPoolExecutor(args.jobs) as pool:
-        runs = {name: [[pool.submit(run_once, name, control, seed + 1, work) for seed in range(args.runs)]
-                       for control in (False, True)] for name in args.entries}
+        runs = {name: [[pool.submit(run_once, args, name, control, seed + 1, work)
+                        for seed in range(args.runs)] for control in (False, True)] for name in args.entries}
         try:
             for name, sides in runs.items():
                 entry, control = (Counter(future.result() for future in side) for side in sides)
@@ -147,7 +147,8 @@ def seconds_after_search(result):
 def hunt_once(args, name, seed, work):
     start = time.monotonic()
     status, result = gossipnet("hunt", name, args.controls, seed * SEED_DISTANCE, work,
-                               "--set", "schedule=[]", "--for", args.time, "--findings", "1")
+                               "--set", "schedule=[]", "--for", args.time, "--findings", "1",
+                               *args.time_options)
     seconds = round(time.monotonic() - start)
     good = status == 0 or status == FINDINGS and not args.controls
     if not good:
@@ -189,6 +190,8 @@ def main():
     for command in runs, hunts:
         command.add_argument("entries", nargs="*", default=list(ENTRIES), help="default: all")
         command.add_argument("--keep", type=Path, metavar="DIR", help="keep logs, hunts and unexpected runs")
+        command.add_argument("--virtual-time", dest="time_options", action="append_const", default=[],
+                             const="--virtual-time")
     args = parser.parse_args()
     if unknown := set(args.entries) - set(ENTRIES):
         parser.error(f"the gallery has no entry {min(unknown)}")

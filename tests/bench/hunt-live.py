@@ -96,7 +96,8 @@ def hunt_for_bug(args, name, file, *settings, seed=1):
         out = (args.keep or Path(temporary)) / f"{name}-{seed}"
         start, sighting = time.monotonic(), ""
         with subprocess.Popen([GN, "hunt", file, "-o", out, "--fresh", "--findings", "1", "--for", args.time,
-                               "--seed", str(seed * SEED_DISTANCE), *(f"--set={s}" for s in settings)],
+                               "--seed", str(seed * SEED_DISTANCE), *(f"--set={s}" for s in settings),
+                               *["--virtual-time"] * args.virtual_time],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as hunt:
             for line in hunt.stdout:
                 if line.startswith(("gossipnet:", "inconclusive:")):
@@ -191,6 +192,7 @@ def main():
         command.add_argument("--for", dest="time", default="20m", help="the budget of each hunt")
         command.add_argument("--controls", action="store_true")
         command.add_argument("--sighting", action="store_true")
+        command.add_argument("--virtual-time", action="store_true")
         command.add_argument("--keep", type=Path, metavar="DIR", help="keep the hunts")
     hunts["scaled"].add_argument("--scales", nargs="+", type=int, default=[1, 10, 50])
     hunts["defaults"].add_argument("--seeds", nargs="+", type=int, default=[1, 2])

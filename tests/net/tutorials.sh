@@ -18,8 +18,9 @@ chmod 755 "$work"
 ln -s "$(realpath "$GN")" "$work/gossipnet"
 ln -s "$top/topo" "$top/tests" "$work"
 # compose.md needs etcd, so compose-clusters.sh runs it. patroni.md takes minutes and runs only if given.
+# replay.md needs the kernel for virtual time, so the tier of that kernel runs it.
 [ $# != 0 ] || for file in "$top"/docs/tutorials/*.md; do
-	[[ $file == */compose.md || $file == */patroni.md ]] || set -- "$@" "$file"
+	[[ $file == */compose.md || $file == */patroni.md || $file == */replay.md ]] || set -- "$@" "$file"
 done
 
 # run_commands PLACE ATTRIBUTE: run $work/block in this shell, and leave its output in $work/output.

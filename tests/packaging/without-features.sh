@@ -6,7 +6,7 @@ need_root
 unset CC SAN V
 mkdir -p "$work/build/plain"
 cd "$top" || exit 1
-cp -a Makefile mk include src "$work"
+cp -a Makefile mk kernel include src "$work"
 cp -a build/plain/src "$work/build/plain" # saves compiling the other files again
 cd "$work" || exit 1
 GN=$work/gossipnet

@@ -6,7 +6,7 @@
 unset DESTDIR PREFIX CC SAN V
 mkdir -p "$work/copy/build/plain" "$work/bin"
 cd "$top" || exit 1
-cp -a Makefile mk include src "$work/copy"
+cp -a Makefile mk kernel include src "$work/copy"
 cp -a build/plain/src "$work/copy/build/plain" # saves compiling the other files again
 cd "$work" || exit 1
 ln -s /usr/bin/* bin

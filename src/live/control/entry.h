@@ -23,6 +23,9 @@
  * Also store the time as `inspected_ns` in the table `meta`, after all earlier rows. */
 #define GN_INSPECT_VERB "inspect "
 
+/* Let a stepped run in virtual time continue for a moment. The reply comes once it stands still again. */
+#define GN_ADVANCE_VERB "advance"
+
 enum gn_node_status {
 	GN_STATUS_READY,
 	GN_STATUS_UNREADY,

@@ -14,7 +14,8 @@ struct gn_kernel_feature;
 
 /**
  * gn_environment_plan() - decide how the topology would run, without any effect on this process.
- * @kernel: "host", "uml", or "auto" (also NULL), which chooses the guest only if the host cannot run @t.
+ * @kernel: "host", "uml", GN_VIRTUAL_KERNEL, or "auto" (also NULL), which chooses the guest only if the host
+ *	cannot run @t.
  * @shaper: "netem", "user", or "auto" (also NULL), which prefers netem on the host kernel, then the
  *	userspace shaper on the host kernel.
  * @ret_reason: why the run does not use netem on the host kernel; empty if it does, or if the options say so.

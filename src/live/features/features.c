@@ -12,6 +12,7 @@
 	X(containers)	/* after the disks and the settings, which containers mount */ \
 	X(clients)	\
 	X(capture)	/* after the preparation of the clients, which a capture omits */ \
+	X(virtual_time)	/* directly after the capture, whose start it isolates */ \
 	X(usage)	/* after the capture, whose end must not wait for the sampler */ \
 	X(services)	/* after the capture, which includes their first packets */
 /* clang-format on */

@@ -54,9 +54,11 @@ void gn_fidelity_begin(struct gn_fidelity_monitor *w, const struct gn_nodes *nod
 		gn_has_programs(t) || t->n_commands || t->n_clients ? GN_CPU_DESCENDANTS : GN_CPU_CHILDREN;
 
 	w->in_guest = in_guest;
+	w->drops = gn_kernel_drops();
+	if (w->has_virtual_time)
+		return;
 	gn_program_waits_begin(&w->programs, nodes);
 	gn_cpu_load_begin(&w->kernel, in_guest ? GN_CPU_NO_PROCESSES : on_host);
-	w->drops = gn_kernel_drops();
 }
 
 void gn_fidelity_done(struct gn_fidelity_monitor *w)
@@ -73,6 +75,8 @@ void gn_fidelity_limited(struct gn_fidelity_monitor *w, uint32_t node, gn_dur ti
 
 void gn_fidelity_poll(struct gn_fidelity_monitor *w)
 {
+	if (w->has_virtual_time)
+		return;
 	gn_cpu_load_poll(&w->kernel);
 	gn_program_waits_poll(&w->programs, w->in_guest);
 }
@@ -159,11 +163,10 @@ static void measure_program_wait(struct gn_fidelity_monitor *w, gn_dur elapsed, 
 	ret->detail = w->waiting;
 }
 
-void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *machine,
-		     struct gn_measures *ret)
+static void measure_cpus(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *machine,
+			 struct gn_measures *ret)
 {
 	const struct gn_cpu_stats kernel = gn_cpu_load_end(&w->kernel);
-	const struct gn_kernel_drops drops = gn_kernel_drops();
 	const uint32_t commands = w->programs.nodes->topology->n_commands;
 
 	measure_program_wait(w, kernel.elapsed, &ret->of[GN_MEASURE_PROGRAM_WAIT]);
@@ -172,6 +175,15 @@ void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *m
 	if (w->in_guest && kernel.cpus)
 		ret->of[GN_MEASURE_GUEST_SATURATED] =
 			overload(w, kernel.saturated, BURST + commands * COMMAND_BURST, kernel.elapsed);
+}
+
+void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *machine,
+		     struct gn_measures *ret)
+{
+	const struct gn_kernel_drops drops = gn_kernel_drops();
+
+	if (!w->has_virtual_time)
+		measure_cpus(w, machine, ret);
 	ret->of[GN_MEASURE_SOFTNET_DROPS].value = (double)(drops.softnet - w->drops.softnet);
 	ret->of[GN_MEASURE_NEIGHBOUR_OVERFLOWS].value = (double)(drops.neighbours - w->drops.neighbours);
 }

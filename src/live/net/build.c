@@ -121,8 +121,8 @@ static int create_shaper(struct builder *b, struct gn_err *err)
 		return 0;
 	}
 	b->shaper_addresses_frames = gn_network_needs_shaper_for_switches(b->t);
-	const int r = gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames, b->o.tunnels,
-					 &b->user, err);
+	const int r = gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames,
+					 b->o.has_virtual_time, b->o.tunnels, &b->user, err);
 
 	b->net->shaper = &b->user->base;
 	return r;

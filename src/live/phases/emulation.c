@@ -321,6 +321,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 			       .hosts = -1,
 			       .runs_until = GN_NEVER,
 			       .collector.output = -1,
+			       .monitor.has_virtual_time = o->environment.has_virtual_time,
 			       .nodes = { .shared.fd = -1, .ready_fd = -1 } };
 
 	e.status = (struct gn_status){ .members = e.t->gossip.n_members,

@@ -110,12 +110,21 @@ struct gn_run_control {
 	bool ends_at_crash;
 };
 
+/* What a replay or a hunt asks of a run in virtual time. */
+struct gn_replay_options {
+	bool is_stepped; /* the run waits for each GN_ADVANCE_VERB, and accepts the other requests meanwhile
+			  */
+	bool stops;	 /* at @stop_at, the run describes its processes and is interrupted */
+	gn_time stop_at;
+};
+
 struct gn_emulation_options {
 	const struct gn_role *role;
 	void *context; /* for the operations of the role */
 	const struct gn_topology *topology;
 	const char *dir; /* result directory, in which run.db is created; an absolute path */
 	struct gn_environment environment;
+	struct gn_replay_options replay;
 	/* In a distributed run, the connections to the agents or to the coordinator; otherwise NULL. */
 	struct gn_dispatcher *dispatcher;
 	struct gn_run_control *control;	    /* or NULL */

@@ -2,6 +2,11 @@
 /* The role of a run inside a User-Mode Linux guest kernel. gossipnet is the init process of
  * the guest, and executes one run. */
 
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+
+#include "live/control/entry.h"
 #include "live/control/exec_server.h"
 #include "live/environment/capacity.h"
 #include "live/features/features.h"
@@ -9,6 +14,7 @@
 #include "live/roles/roles.h"
 #include "live/roles/start.h"
 #include "live/uml/guest_init.h"
+#include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
 #include "store/reader.h"
 #include "topo/load/load.h"
@@ -18,6 +24,11 @@
 #define DRAIN_TIMEOUT (5 * GN_SEC)
 /* The host replies immediately unless it is overloaded, which the run's own measures then show. */
 #define HOST_LOAD_TIMEOUT GN_SEC
+#define STEP		  (200 * GN_MSEC) /* between two messages of a run in virtual time */
+
+static const char wall_clock[] =
+	"the run is in virtual time, which a command on the wall clock cannot follow; "
+	"put it into the schedule, or use gossipnet replay --at TIME";
 
 struct guest {
 	struct gn_channel *channel;
@@ -30,6 +41,8 @@ struct guest {
 	bool host_gone;					/* the host has closed the channel */
 	struct gn_cpu_stats machine;
 	bool has_machine; /* the host has sent @machine */
+	uint32_t stepper; /* the session that waits for the end of a step, or 0 */
+	gn_time step_end;
 };
 
 static void send_log(void *context, enum gn_log_level level, const char *text)
@@ -50,7 +63,8 @@ static void show(struct emulation *e)
 /* Watch the channel for writability only while output is pending. */
 static void watch_channel(struct guest *g)
 {
-	gn_descriptor_watch(&g->e->loop, &g->channel_ready, (uint32_t)gn_channel_events(g->channel));
+	if (!g->job.environment.has_virtual_time)
+		gn_descriptor_watch(&g->e->loop, &g->channel_ready, (uint32_t)gn_channel_events(g->channel));
 }
 
 static void on_exec(struct gn_descriptor *d)
@@ -98,6 +112,11 @@ static void handle_act(struct guest *g, const struct gn_channel_message *m)
 	struct gn_acted acted;
 	uint32_t session = gn_unpack_u32(&u);
 	GN_CLEANUP(gn_free_p) char *text = gn_unpack_string(&u);
+
+	if (g->job.replay.is_stepped && text && !strcmp(text, GN_ADVANCE_VERB)) {
+		g->stepper = session;
+		return;
+	}
 	int r = text && g->serves_faults ? gn_emulation_request(g->e, text, &acted, &err) : -EAGAIN;
 
 	gn_channel_send_acted(g->channel, session, r, &acted, err.text);
@@ -121,6 +140,13 @@ static void handle_count(struct guest *g, const struct gn_channel_message *m)
 	gn_channel_send_pack(g->channel, GN_MESSAGE_COUNTED, &p, NULL);
 }
 
+/* Only the driver of a stepped run acts at a time that another run can repeat. */
+static bool needs_wall_clock(const struct guest *g, const struct gn_channel_message *m)
+{
+	return g->job.environment.has_virtual_time &&
+	       (m->type == GN_MESSAGE_EXEC_START || (m->type == GN_MESSAGE_ACT && !g->job.replay.is_stepped));
+}
+
 static void on_channel(struct gn_descriptor *d)
 {
 	struct guest *g = d->context;
@@ -128,8 +154,12 @@ static void on_channel(struct gn_descriptor *d)
 	int r = gn_channel_flush(g->channel, NULL);
 
 	while (r == 0 && (r = gn_channel_next(g->channel, &m, NULL)) == 1) {
+		struct gn_unpack u = gn_message_payload(&m);
+
 		r = 0;
-		if (m.type == GN_MESSAGE_INTERRUPT && m.len)
+		if (needs_wall_clock(g, &m))
+			gn_channel_send_failure(g->channel, gn_unpack_u32(&u), -ENOTSUP, wall_clock);
+		else if (m.type == GN_MESSAGE_INTERRUPT && m.len)
 			gn_emulation_end_test(g->e, m.data[0]);
 		else if (m.type == GN_MESSAGE_INTERRUPT)
 			gn_emulation_interrupt(g->e);
@@ -146,6 +176,27 @@ static void on_channel(struct gn_descriptor *d)
 	if (g->host_gone)
 		gn_emulation_interrupt(g->e);
 	watch_channel(g);
+}
+
+/* In virtual time, the channel raises no interrupt, so it is read with each status. fsync() on the channel
+ * stops the whole guest until the host has sent something. */
+static void show_and_listen(struct emulation *e)
+{
+	struct guest *g = e->o->context;
+
+	if (g->serves_faults && gn_now() < g->step_end)
+		return;
+	g->step_end = g->serves_faults ? gn_now() + STEP : 0;
+	show(e);
+	on_channel(&g->channel_ready);
+	if (g->stepper) {
+		gn_channel_send_acted(g->channel, g->stepper, 0, &(struct gn_acted){ 0 }, NULL);
+		g->stepper = 0;
+	}
+	while (g->job.replay.is_stepped && g->serves_faults && !g->stepper && !e->interrupted) {
+		fsync(gn_channel_fd(g->channel));
+		on_channel(&g->channel_ready);
+	}
 }
 
 static void get_host_load(struct emulation *e, struct gn_cpu_stats *ret)
@@ -169,7 +220,7 @@ static int run(struct emulation *e, struct gn_err *err)
 	g->channel_ready = (struct gn_descriptor){ .fd = gn_channel_fd(g->channel),
 						   .on_ready = on_channel,
 						   .context = g };
-	int r = gn_emulation_watch(e, &g->channel_ready, err);
+	int r = g->job.environment.has_virtual_time ? 0 : gn_emulation_watch(e, &g->channel_ready, err);
 
 	if (r == 0)
 		r = gn_local_set_up(e, err);
@@ -177,18 +228,18 @@ static int run(struct emulation *e, struct gn_err *err)
 }
 
 /* The guest treats its nodes like a local run. */
-static struct gn_role guest_role(void)
+static struct gn_role guest_role(bool has_virtual_time)
 {
 	struct gn_role role = gn_local_role;
 
 	role.run = run;
-	role.show = show;
+	role.show = has_virtual_time ? show_and_listen : show;
 	role.defers_interrupt = NULL;
 	role.log = send_log;
-	role.serve_network = serve_network;
+	role.serve_network = has_virtual_time ? NULL : serve_network;
 	role.stop_serving = stop_serving;
 	role.serve_faults = serve_faults;
-	role.get_host_load = get_host_load;
+	role.get_host_load = has_virtual_time ? NULL : get_host_load;
 	return role;
 }
 
@@ -196,6 +247,9 @@ static struct gn_role guest_role(void)
 static int receive_job(struct guest *g, struct gn_err *err)
 {
 	struct gn_channel_message m;
+
+	if (gn_guest_has_virtual_time())
+		fsync(gn_channel_fd(g->channel)); /* see show_and_listen() */
 	int r = gn_channel_wait(g->channel, JOB_TIMEOUT, &m, err);
 
 	if (r < 0)
@@ -211,6 +265,15 @@ static int receive_job(struct guest *g, struct gn_err *err)
 
 	setenv("SUDO_UID", uid, 1); /* gn_program_user() reads these variables */
 	setenv("SUDO_GID", gid, 1);
+	return 0;
+}
+
+static int mount_result(struct gn_guest_job *job, struct gn_err *err)
+{
+	if (mkdir(GN_VIRTUAL_RESULT, 0755) < 0 ||
+	    mount("result", GN_VIRTUAL_RESULT, "hostfs", 0, job->dir) < 0)
+		return gn_fail(err, -errno, "cannot mount %s in the guest kernel: %m", job->dir);
+	strcpy(job->dir, GN_VIRTUAL_RESULT);
 	return 0;
 }
 
@@ -240,14 +303,20 @@ static int run_job(struct guest *g, struct gn_outcome *ret, struct gn_err *err)
 		r = gn_result_topology(g->job.dir, &g->topology, err);
 	if (r == 0)
 		r = gn_guest_load_modules_for(g->topology, err);
+	if (r == 0 && g->job.environment.has_virtual_time)
+		r = mount_result(&g->job, err);
 	if (r < 0)
 		return r;
 	gn_capacity_reserve_neighbors(g->topology, &g->job.environment);
-	const struct gn_role role = guest_role();
+	const struct gn_role role = guest_role(g->job.environment.has_virtual_time);
 	GN_CLEANUP(gn_features_free_p) struct gn_feature *features = gn_features_new(g->topology);
-	const struct gn_emulation_options o = {
-		&role, g, g->topology, g->job.dir, .environment = g->job.environment, .features = features
-	};
+	const struct gn_emulation_options o = { &role,
+						g,
+						g->topology,
+						g->job.dir,
+						.environment = g->job.environment,
+						.replay = g->job.replay,
+						.features = features };
 
 	r = gn_needs_node_dirs(g->topology) ? emulate_with_disk(&o, ret, err) : gn_emulate(&o, ret, err);
 	return r < 0 ? r : gn_emulation_exit_status(&o, ret);

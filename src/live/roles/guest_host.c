@@ -13,6 +13,7 @@
 #include "live/node/mounts.h"
 #include "live/node/program/process.h"
 #include "live/shaper/tap.h"
+#include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
 #include "store/store.h"
 #include "store/tree.h"
@@ -44,6 +45,7 @@ struct guest_run {
 static int send_job(const struct guest_run *g, struct gn_err *err)
 {
 	struct gn_guest_job job = { .environment = g->run->environment,
+				    .replay = g->run->replay,
 				    .uid = g->user.uid,
 				    .gid = g->user.gid };
 
@@ -75,7 +77,7 @@ static void handle_status(struct guest_run *g, const struct gn_channel_message *
 	if (gn_message_copy(m, &s, sizeof(s)) < 0)
 		return;
 	s.phase[sizeof(s.phase) - 1] = '\0';
-	if (!g->watching && !strcmp(s.phase, "running")) {
+	if (!g->watching && !g->run->environment.has_virtual_time && !strcmp(s.phase, "running")) {
 		g->watching = true;
 		gn_cpu_load_begin(&g->machine, GN_CPU_DESCENDANTS);
 	}
@@ -90,9 +92,14 @@ static void handle_log(struct guest_run *g, const struct gn_channel_message *m)
 	struct gn_unpack u = gn_message_payload(m);
 	uint32_t level = gn_unpack_u32(&u);
 	GN_CLEANUP(gn_free_p) char *line = gn_unpack_string(&u);
+	const char *path = line ? strstr(line, GN_VIRTUAL_RESULT) : NULL;
+	GN_CLEANUP(gn_free_p)
+	char *translated = path ? gn_format("%.*s%s%s", (int)(path - line), line, g->run->dir.path,
+					    path + strlen(GN_VIRTUAL_RESULT))
+				: NULL;
 
 	if (line && level <= GN_LOG_DEBUG)
-		gn_run_log(g->run, (enum gn_log_level)level, line);
+		gn_run_log(g->run, (enum gn_log_level)level, translated ?: line);
 }
 
 static void handle_done(struct guest_run *g, const struct gn_channel_message *m)
@@ -276,7 +283,12 @@ static void end_out_of_memory(void *context)
 
 static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 {
+	GN_CLEANUP(gn_free_p)
+	char *trace = g->run->trace ? gn_format("%s/%s", g->run->dir.path, g->run->trace) : NULL;
 	struct gn_vm_options vo = { .argument = "guest",
+				    .has_virtual_time = g->run->environment.has_virtual_time,
+				    .seed = g->run->topology->seed,
+				    .trace = trace,
 				    .nodes = g->run->topology->n_nodes,
 				    .programs = programs_of(g->run->topology),
 				    .own_memory = own_memory(g->run->topology),

@@ -5,12 +5,14 @@
 
 static int build_network(struct emulation *e, struct gn_err *err)
 {
-	int r = gn_network_build(e->t,
-				 &(struct gn_build_options){ .given = e->given_namespaces,
-							     .shaper = e->o->environment.shaper,
-							     .progress = gn_emulation_on_building,
-							     .context = e },
-				 &e->net, err);
+	int r = gn_network_build(
+		e->t,
+		&(struct gn_build_options){ .given = e->given_namespaces,
+					    .shaper = e->o->environment.shaper,
+					    .has_virtual_time = e->o->environment.has_virtual_time,
+					    .progress = gn_emulation_on_building,
+					    .context = e },
+		&e->net, err);
 
 	return r < 0 ? r : gn_emulation_on_links(e, err);
 }

@@ -27,11 +27,13 @@ struct gn_run {
 	struct gn_progress progress;
 	struct gn_result_options wanted;
 	struct gn_run_control *parent_control; /* or NULL */
-	FILE *notify;			       /* stream that is notified when run.db exists, or NULL */
-	bool has_database;		       /* run.db exists */
-	char phase[24];			       /* last phase shown */
-	uint32_t failed_node;		       /* as in struct gn_outcome */
-	struct gn_err last_error;	       /* last error shown to the user */
+	struct gn_replay_options replay;
+	const char *trace;	  /* as in struct gn_live_options */
+	FILE *notify;		  /* stream that is notified when run.db exists, or NULL */
+	bool has_database;	  /* run.db exists */
+	char phase[24];		  /* last phase shown */
+	uint32_t failed_node;	  /* as in struct gn_outcome */
+	struct gn_err last_error; /* last error shown to the user */
 };
 
 /* Publish the status of the run to the progress line, the control socket and the log, and start or stop the
@@ -91,6 +93,7 @@ extern const struct gn_role gn_local_role, gn_coordinator_role;
 /* The payload of GN_MESSAGE_JOB. The guest executes the same program as the host. */
 struct gn_guest_job {
 	struct gn_environment environment;
+	struct gn_replay_options replay;
 	uint32_t uid, gid; /* for the nodes' programs, because the guest itself runs as root */
 	char dir[PATH_MAX];
 };

@@ -208,6 +208,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 			      .opening = { &run.environment, .listening = o->listening },
 			      .wanted = o->wanted,
 			      .parent_control = o->control,
+			      .replay = o->replay,
+			      .trace = o->trace,
 			      .notify = o->notify,
 			      .agents = o->agents,
 			      .test = o->test,

@@ -14,7 +14,7 @@ struct gn_tunnels;
 struct gn_live_options {
 	const struct gn_topology *topology; /* borrowed, like the next three */
 	const char *output;		    /* result directory; NULL for the default */
-	const char *kernel;		    /* "host", "uml" or "auto"; NULL means "auto" */
+	const char *kernel;		    /* as for gn_environment_plan() */
 	const char *shaper;		    /* "netem", "user" or "auto"; NULL means "auto" */
 	struct gn_result_options wanted;    /* final output; .quiet also suppresses the progress line */
 	bool trust; /* allow programs to run as the system users that the topology names */
@@ -31,7 +31,9 @@ struct gn_live_options {
 	struct gn_grades *grades;
 	/* The agents of a distributed run, which have received the topology and its placement; or NULL. */
 	struct gn_dispatcher *agents;
-	struct gn_run_control *control; /* or NULL; a run in the guest kernel ignores it */
+	struct gn_run_control *control;	 /* or NULL; a run in the guest kernel ignores it */
+	struct gn_replay_options replay; /* only in virtual time, like the next one */
+	const char *trace; /* a file in the result directory that lists the system calls, or NULL */
 	/* With @agents: called with the result directory once it exists. May be NULL. */
 	void (*on_directory)(void *context, const char *path);
 	void *context;

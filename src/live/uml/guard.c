@@ -17,7 +17,7 @@
 #include "util/spawn.h"
 #include "util/user_namespace.h"
 
-enum { CHANNEL = 3, DISK = 4 }; /* the kernel's descriptors for its serial line and its disk */
+enum { CHANNEL = 3, FILE_FD = 4 }; /* the kernel's descriptors for its channel, and for its disk or trace */
 
 /*
  * Keep only the capabilities for file access. If the kernel crashes, a guest process briefly runs as a host
@@ -60,6 +60,17 @@ static int set_limits(struct gn_err *err)
 	return setrlimit(RLIMIT_CORE, &none) < 0 ? gn_fail(err, -errno, "cannot disable core dumps: %m") : 0;
 }
 
+static void pin_to(int cpu)
+{
+	cpu_set_t set = { 0 };
+
+	CPU_SET((size_t)cpu, &set);
+	/* On failure, the guest is only slower. A batch process does not preempt the one that is about to
+	 * wait for it. */
+	sched_setaffinity(0, sizeof(set), &set);
+	sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){ 0 });
+}
+
 /* Return: the PID of the guest kernel, or -errno. */
 static pid_t start_kernel(const struct gn_vm_guard_job *job)
 {
@@ -73,16 +84,18 @@ static pid_t start_kernel(const struct gn_vm_guard_job *job)
 
 	if (pid)
 		return pid;
-	const int disk = job->disk < 0 ? -1 : fcntl(job->disk, F_DUPFD, DISK + 1); /* it may be CHANNEL */
+	const int file = job->file < 0 ? -1 : fcntl(job->file, F_DUPFD, FILE_FD + 1); /* it may be CHANNEL */
 
 	if (dup2(job->channel, CHANNEL) < 0 || fcntl(CHANNEL, F_SETFD, 0) < 0 ||
-	    (job->disk >= 0 && dup2(disk, DISK) < 0) || chdir("/") < 0)
+	    (job->file >= 0 && dup2(file, FILE_FD) < 0) || chdir("/") < 0)
 		_exit(126);
-	gn_close_all_but(GN_FDS(0, 1, 2, CHANNEL, job->disk < 0 ? CHANNEL : DISK));
+	gn_close_all_but(GN_FDS(0, 1, 2, CHANNEL, job->file < 0 ? CHANNEL : FILE_FD));
 	if (confine(job, &err) < 0 || set_limits(&err) < 0) {
 		dprintf(STDERR_FILENO, "the kernel was not started: %s\n", err.text); /* on its console */
 		_exit(126);
 	}
+	if (job->cpu >= 0)
+		pin_to(job->cpu);
 	gn_reset_signals();
 	execve(job->command[0], job->command, job->environment);
 	dprintf(STDERR_FILENO, "cannot execute %s: %m\n", job->command[0]);

@@ -19,7 +19,8 @@ struct gn_vm_guard_job {
 	char *const *environment; /* the kernel's environment */
 	int channel;		  /* becomes the kernel's descriptor 3 */
 	int console;		  /* becomes the kernel's standard output and standard error */
-	int disk;		  /* becomes the kernel's descriptor 4; or -1 */
+	int file;		  /* becomes the kernel's descriptor 4; or -1 */
+	int cpu;		  /* the only CPU of the kernel and its processes; or -1 */
 	uid_t uid;		  /* unless 0, the user that the kernel switches to from root */
 	gid_t gid;
 	bool plain; /* for tests: create no namespaces */

@@ -11,6 +11,7 @@
 #include <termios.h>
 
 #include "live/netlink/namespace.h"
+#include "live/uml/virtual_kernel.h"
 #include "util/reaper.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"
@@ -107,13 +108,16 @@ static void raise_socket_memory(void)
 	write_setting("net/ipv4/udp_mem", value);
 }
 
-static int open_channel(struct gn_channel **ret, struct gn_err *err)
+bool gn_guest_has_virtual_time(void)
 {
-	GN_CLEANUP(gn_close_p) int fd = open(CHANNEL, O_RDWR | O_NOCTTY | O_CLOEXEC);
-	struct termios t;
+	return access(GN_HOST_DEVICE, F_OK) == 0;
+}
 
-	if (fd < 0 || tcgetattr(fd, &t) < 0)
-		return gn_fail(err, -errno, "cannot open the guest kernel's serial line " CHANNEL ": %m");
+static int make_raw(int fd, struct gn_err *err)
+{
+	struct termios t = { 0 };
+
+	tcgetattr(fd, &t);
 	cfmakeraw(&t);
 	t.c_cflag |= CLOCAL | CREAD;
 	t.c_cc[VMIN] = 1;
@@ -121,8 +125,21 @@ static int open_channel(struct gn_channel **ret, struct gn_err *err)
 	if (tcsetattr(fd, TCSANOW, &t) < 0)
 		return gn_fail(err, -errno,
 			       "cannot configure the guest kernel's serial line " CHANNEL ": %m");
-	int r = gn_channel_new(gn_steal_fd(&fd), QUEUE_MAX, ret, err);
+	return 0;
+}
 
+/* An interrupt of the serial line would come at another virtual time in each run. */
+static int open_channel(struct gn_channel **ret, struct gn_err *err)
+{
+	const char *device = gn_guest_has_virtual_time() ? GN_HOST_DEVICE : CHANNEL;
+	GN_CLEANUP(gn_close_p) int fd = open(device, O_RDWR | O_NOCTTY | O_CLOEXEC);
+
+	if (fd < 0)
+		return gn_fail(err, -errno, "cannot open the guest kernel's channel %s: %m", device);
+	int r = isatty(fd) ? make_raw(fd, err) : 0;
+
+	if (r == 0)
+		r = gn_channel_new(gn_steal_fd(&fd), QUEUE_MAX, ret, err);
 	if (r == 0)
 		gn_channel_set_serial(*ret, GN_SERIAL_GUEST);
 	return r;

@@ -5,6 +5,9 @@
 #include "live/channel/channel.h"
 #include "topo/topology.h"
 
+/* Return whether this is the kernel of virtual_kernel.h, which has no modules. */
+bool gn_guest_has_virtual_time(void);
+
 int gn_guest_load_base_modules(struct gn_err *err);
 /* Load the additional modules that the topology @t needs into the guest kernel. */
 int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err);

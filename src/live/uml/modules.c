@@ -48,6 +48,9 @@ static int load_modules(const void *names, struct gn_err *err)
 	/* Ignore the host's /etc/modprobe.d, which configures a different kernel. */
 	const char *const no_configuration[] = { NULL };
 	struct utsname u;
+
+	if (gn_guest_has_virtual_time())
+		return 0;
 	int r = gn_library_load(GN_FILE_libkmod, KMOD(GN_FUNCTION_NAME), &lib, err);
 
 	if (r < 0)

@@ -9,6 +9,7 @@
 #include <sys/statvfs.h>
 
 #include "live/uml/guard.h"
+#include "live/uml/virtual_kernel.h"
 #include "util/printable.h"
 #include "util/spawn.h"
 
@@ -26,6 +27,7 @@ struct gn_vm {
 	struct gn_channel *channel;
 	int console; /* memfd that receives the kernel's console output */
 	gn_time started;
+	int cpu_claim; /* or -1 */
 };
 
 /* Find the guest kernel's executable. Return: 0 or -ENOENT. */
@@ -164,6 +166,13 @@ static uint64_t free_space(const char *dir, const char **ret_why)
  * slowly. */
 #define PROGRAM_MIB UINT64_C(64)
 
+/* In virtual time, the memory also holds the nodes' files. Programs can see its size, so it depends on
+ * nothing but the number of nodes and programs, and is too large rather than too small. */
+static uint64_t virtual_time_mib(const struct gn_vm_options *o)
+{
+	return GN_MIN(1024 + o->nodes * UINT64_C(4) + o->programs * UINT64_C(384), UINT64_C(32768));
+}
+
 /* Choose the guest's memory size, and the directory for the unlinked file that backs it. The file is
  * sparse, so only touched pages use space. */
 static int choose_memory(const struct gn_vm_options *o, uint64_t *ret_mib, const char **ret_dir,
@@ -188,7 +197,7 @@ static int choose_memory(const struct gn_vm_options *o, uint64_t *ret_mib, const
 
 		if (room < min_bytes)
 			continue;
-		*ret_mib = GN_MIN(mib, room / MIB);
+		*ret_mib = o->has_virtual_time ? virtual_time_mib(o) : GN_MIN(mib, room / MIB);
 		*ret_dir = dirs[i];
 		return 0;
 	}
@@ -220,46 +229,73 @@ static int program_path(const char *program, char **ret, struct gn_err *err)
 	return 0;
 }
 
-static int start_kernel(const struct gn_vm_options *o, int channel, int console, struct gn_vm_guard *ret,
+/* Open the file that becomes the kernel's descriptor 4, if there is one. */
+static int open_file(const struct gn_vm_options *o, int *ret, struct gn_err *err)
+{
+	if (!o->has_virtual_time && o->disk_dir)
+		*ret = gn_guest_disk_create(o->disk_dir);
+	if (o->trace && (*ret = open(o->trace, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644)) < 0)
+		return gn_fail(err, -errno, "cannot create %s: %m", o->trace);
+	return 0;
+}
+
+/* Return the part of the command line in which the two kernels differ. The kernel splits it into words, but
+ * UML's own options need an argument each. The descriptors are those of struct gn_vm_guard_job. */
+static char *own_arguments(const struct gn_vm_options *o, bool has_file)
+{
+	/* Virtual time begins on 2030-01-01, after the times of the machine's files. */
+	if (o->has_virtual_time)
+		return gn_format(
+			"fb_tunnels=none time-travel=inf-cpu time-travel-start=1893456000000000000 virtual_time.seed=%llu "
+			"virtual_time.trace=%d",
+			(unsigned long long)o->seed, has_file ? 4 : 0);
+	/* Skip the slowest steps of the boot: 512 BSD terminals, and a benchmark for Btrfs. */
+	return gn_format(
+		"pty.legacy_count=0 initcall_blacklist=raid6_select_algo,init_btrfs_fs ssl=null ssl0=fd:3%s",
+		has_file ? " ubd0=/proc/self/fd/4" : "");
+}
+
+static int start_kernel(const struct gn_vm_options *o, int channel, int console, struct gn_vm *vm,
 			struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *kernel = NULL;
 	GN_CLEANUP(gn_free_p) char *init = NULL;
+	GN_CLEANUP(gn_close_p) int file = -1;
 	const char *dir = NULL;
 	uint64_t mib = 0;
-	int r = find_kernel(&kernel, err);
+	int r = o->has_virtual_time ? gn_virtual_kernel_find(&kernel, err) : find_kernel(&kernel, err);
 
 	r = r < 0 ? r : program_path(o->program, &init, err);
 	r = r < 0 ? r : choose_memory(o, &mib, &dir, err);
+	r = r < 0 ? r : open_file(o, &file, err);
 	if (r < 0)
 		return r;
 	GN_CLEANUP(gn_free_p) char *memory = gn_format("mem=%lluM", (unsigned long long)mib);
 	GN_CLEANUP(gn_free_p) char *tmpdir = gn_format("TMPDIR=%s", dir);
-	GN_CLEANUP(gn_close_p) int disk = o->disk_dir ? gn_guest_disk_create(o->disk_dir) : -1;
+	GN_CLEANUP(gn_free_p) char *own = own_arguments(o, file >= 0);
 	const char *const command[] = {
 		kernel, memory, init, "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "rw", "quiet",
 		/* Keep UML from creating files in ~/.uml; nothing can be created in /proc. */
-		"uml_dir=/proc/",
-		/* Skip the slowest steps of the boot: 512 BSD terminals, and a benchmark for Btrfs. */
-		"pty.legacy_count=0", "initcall_blacklist=raid6_select_algo,init_btrfs_fs",
-		/* Descriptors 1, 3 and 4, see struct gn_vm_guard_job. */
-		"con=null", "con0=null,fd:1", "console=tty0", "ssl=null", "ssl0=fd:3",
-		disk < 0 ? "rw" : "ubd0=/proc/self/fd/4", /* a repeated "rw" has no effect */
+		"uml_dir=/proc/", "con=null", "con0=null,fd:1", "console=tty0", own,
+		o->has_virtual_time ? "seccomp=on" : "rw", /* a repeated "rw" has no effect */
 		/* Init's arguments follow "--". UML itself interprets noreboot, at any position. */
 		"--", o->argument, "noreboot", NULL
 	};
 	char *environment[] = { tmpdir, NULL };
 
-	const struct gn_vm_guard_job job = { .command = (char *const *)command,
-					     .environment = environment,
-					     .channel = channel,
-					     .console = console,
-					     .disk = disk,
-					     .uid = o->uid,
-					     .gid = o->gid,
-					     .plain = o->plain };
+	const struct gn_vm_guard_job job = {
+		.command = (char *const *)command,
+		.environment = environment,
+		.channel = channel,
+		.console = console,
+		.file = file,
+		.cpu = o->has_virtual_time ? gn_virtual_kernel_choose_cpu(&vm->cpu_claim) : -1,
+		.uid = o->uid,
+		.gid = o->gid,
+		.plain = o->plain,
+	};
 
-	return gn_vm_guard_start(&job, ret, err);
+	return gn_vm_guard_start(&job, &vm->guard, err);
 }
 
 int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err *err)
@@ -274,13 +310,15 @@ int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err
 		return gn_fail(err, -errno, "cannot create the guest kernel's console and channel: %m");
 	}
 	guest_end = ends[1];
+	vm->cpu_claim = -1;
 	r = gn_channel_new(ends[0], QUEUE_MAX, &vm->channel, err);
 	if (r == 0) {
 		gn_channel_set_serial(vm->channel, GN_SERIAL_HOST);
-		r = start_kernel(o, guest_end, console, &vm->guard, err);
+		r = start_kernel(o, guest_end, console, vm, err);
 	}
 	if (r < 0) {
 		gn_channel_free(vm->channel);
+		gn_close_p(&vm->cpu_claim);
 		free(vm);
 		return gn_wrap(err, r, "guest");
 	}
@@ -361,6 +399,7 @@ struct gn_vm *gn_vm_free(struct gn_vm *vm)
 	gn_vm_guard_stop(&vm->guard);
 	gn_channel_free(vm->channel);
 	gn_close_p(&vm->console);
+	gn_close_p(&vm->cpu_claim);
 	free(vm);
 	return NULL;
 }

@@ -26,7 +26,10 @@ struct gn_vm_options {
 	const char *disk_dir; /* directory for the image of the guest's disk (disk.h), or NULL */
 	uid_t uid;	      /* unless 0, the owner of the host files that a guest of root creates */
 	gid_t gid;
-	bool plain; /* for tests: behave as if namespaces were not permitted */
+	bool has_virtual_time; /* boot the kernel of virtual_kernel.h, which has no disk */
+	uint64_t seed;	       /* of all randomness in that kernel */
+	const char *trace;     /* a new file in which that kernel lists the system calls, or NULL */
+	bool plain;	       /* for tests: behave as if namespaces were not permitted */
 };
 
 /* Check that a guest kernel is installed. Return: 0, or -ENOENT with the package to install in @err. */

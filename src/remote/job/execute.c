@@ -226,11 +226,12 @@ static int make_study_run(struct runs *j, const json_t *request, struct gn_envel
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 	const uint64_t seed = (uint64_t)gn_json_get_int(request, "seed");
 	const gn_time start = gn_now();
+	GN_CLEANUP(gn_free_p) char *files = gn_format("%s/live", j->result);
 	struct gn_study_outcome outcome = { 0 };
 	int r = prepare(j, &seed, &t, err);
 
 	if (!r)
-		r = j->live ? gn_study_emulate(t, j->o->kernel, j->shaper, j->result, &outcome, err)
+		r = j->live ? gn_study_emulate(t, j->o->kernel, j->shaper, files, &outcome, err)
 			    : gn_study_simulate(t, &outcome, err);
 	if (!r)
 		r = add_outcome(answer, request, t->seed, start, gn_outcome_to_json(&outcome), err);
@@ -308,7 +309,7 @@ static int make_single_run(struct runs *j, struct gn_buffer *ret, struct gn_err 
 	return gn_job_pack_result(j->result, r, r ? err->text : "", ret, err);
 }
 
-/* A study puts its live runs into a subdirectory; see gn_study_emulate(). */
+/* A study puts its live runs into a subdirectory. */
 static void pack_logs(const struct runs *j, bool of_study, struct gn_buffer *ret)
 {
 	GN_CLEANUP(gn_free_p) char *directory = gn_format("%s%s", j->result, of_study ? "/live" : "");

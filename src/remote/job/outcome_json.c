@@ -158,7 +158,8 @@ static bool notes_from_json(json_t *json, struct gn_trial_notes *ret)
 		return false;
 	const struct gn_pace p = { (gn_dur)t[0], (gn_dur)t[1], (gn_dur)t[2], (gn_dur)t[3], (gn_dur)t[4] };
 
-	*ret = (struct gn_trial_notes){ p, (uint32_t)futile, (uint32_t)deposing, invalid, strained };
+	*ret = (struct gn_trial_notes){ p,	 (uint32_t)futile, (uint32_t)deposing,
+					invalid, strained,	   .digest = 0 };
 	return p.warm_up <= p.start &&
 	       (p.start | p.notice | gn_pace_known(p.failover) | gn_pace_known(p.recovery)) <= GN_PACE_MAX;
 }

@@ -19,6 +19,7 @@ static const char finding[] =
 	"  WHERE outcome = 'failed' OR (outcome = 'error' AND " META("ended_by") " <> 'interrupt'))"
 	" SELECT *, iif(name = " META("finding") ", " META("finding_repeats") ", NULL) AS repeats, CASE"
 	"  WHEN " META("backend") " = 'sim' THEN 'The timing of the machine does not matter, because the run is simulated.'"
+	"  WHEN " META("time") " = 'virtual' THEN 'The timing of the machine does not matter, because the run is in virtual time.'"
 	"  WHEN proof THEN printf('Timing does not matter for this finding: %s is a failure however accurately the"
 	" network was emulated.', iif(metric = 'crash', 'a crash', 'wrong data'))"
 	"  ELSE printf('Timing %s for this finding, and the fidelity of the run is %s%s.',"

@@ -40,9 +40,10 @@ const leadClasses = ({ meta, command, live, client, state, alarms }, doubted) =>
  * Return the sentence that says what carried the links of a live run.
  * @param {import("./model.js").Run["data"]["meta"]} meta
  */
-const shaperNote = ({ shaper, where, shaper_reason: reason }) =>
+const shaperNote = ({ shaper, where, shaper_reason: reason, time }) =>
 	`Shaper: ${shaper === "user" ? "userspace" : "netem"}. Kernel: ${where === "guest" ? "guest" : "host"}.` +
-	(reason ? ` Reason: ${sanitize(reason)}.` : "");
+	(reason ? ` Reason: ${sanitize(reason)}.` : "") +
+	(time ? " Time is virtual: computation and disks take no time, and the date is the same in every run." : "");
 
 /**
  * The failure that opens a report. If timing cannot explain it, the verdict is a note instead of a banner.
@@ -59,7 +60,7 @@ export const headline = run => {
 
 	run.watch(() => {
 		const { meta, headline: sentences = [], left_out: leftOut = [], live, lost, alarms = 0 } = run.data;
-		const how = meta.backend === "sim" ? "simulated" : "measured";
+		const how = meta.backend === "sim" ? "simulated" : meta.time ? "measured in virtual time" : "measured";
 		const doubted = meta.verdict === "suspect" || meta.verdict === "invalid";
 		const [finding] = run.data.finding, banner = doubted && doubt(sentences[0], meta.verdict === "invalid");
 

@@ -526,6 +526,8 @@ int gn_study_write_report(const struct gn_analyzed_study *s, FILE *f, struct gn_
 	each(&r,
 	     "SELECT count(*), count(DISTINCT point), count(DISTINCT period_ns) * (max(counted) > 0), max(period_ns) FROM run",
 	     0, runs);
+	if (gn_run_meta_is(s->db, "time", "virtual"))
+		fputs(" The live runs used virtual time, in which computation and disks take no time.", f);
 	origin(&r);
 	if (!r.failed)
 		r.failed = write_builds(s->db, g, f, err);

@@ -99,6 +99,7 @@ static int start_one(struct gn_clients *c, struct gn_client_instance *i, int hos
 		.enter = { gn_network_netns(c->e->net, i->node), c->e->t->nodes[i->node].name,
 			   .hosts = hosts },
 		.result_dir = c->e->o->dir,
+		.has_virtual_time = c->e->o->environment.has_virtual_time,
 		.socket = ends[1],
 		.parent = self,
 	};

@@ -22,6 +22,7 @@ struct gn_usage {
 	const struct gn_topology *t;
 	const struct gn_nodes *nodes;
 	const struct gn_cancel_check *cancel;
+	bool has_virtual_time; /* the kernel's CPU times then say nothing about the programs */
 	struct gn_sampler_memory *memory;
 	struct gn_node_pids *pids; /* follows @memory in the same mapping */
 	size_t size;
@@ -108,7 +109,11 @@ static int start_sampler(struct gn_feature *f, struct gn_err *err)
 	struct gn_usage *u = f->state = gn_alloc(1, sizeof(*u));
 
 	gn_far_ends_init(&ends, f->e->net, environment->shaper);
-	*u = (struct gn_usage){ .t = f->t, .nodes = &f->e->nodes, .cancel = &f->e->cancel, .socket = -1 };
+	*u = (struct gn_usage){ .t = f->t,
+				.nodes = &f->e->nodes,
+				.cancel = &f->e->cancel,
+				.has_virtual_time = environment->has_virtual_time,
+				.socket = -1 };
 	int r = map_memory(u, err);
 
 	if (r == 0)
@@ -163,7 +168,8 @@ static void store_row(const struct gn_usage *u, const struct gn_usage_row *row, 
 	if (!row->interval)
 		gn_store_row(store, GN_TABLE_RESOURCE,
 			     GN_ROW(gn_id(row->resource.node), gn_integer((int64_t)row->t),
-				    gn_if_known(row->resource.has_process, row->resource.cpu),
+				    gn_if_known(row->resource.has_process,
+						u->has_virtual_time ? 0 : row->resource.cpu),
 				    gn_if_known(row->resource.has_process, row->resource.memory),
 				    gn_if_known(row->resource.has_bytes, row->resource.sent),
 				    gn_if_known(row->resource.has_bytes, row->resource.received)));

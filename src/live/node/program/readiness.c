@@ -7,6 +7,15 @@
 
 #define PROBE_INTERVAL (20 * GN_MSEC) /* interval of readiness probes */
 
+/* In virtual time, fifty commands a second would take most of the real time of a program that starts slowly.
+ */
+static gn_dur probe_interval(const struct gn_supervisor *s)
+{
+	if (!s->prober || !s->common->setting.environment.has_virtual_time)
+		return PROBE_INTERVAL;
+	return GN_MIN(GN_MAX((gn_now() - s->started_at) / 2, PROBE_INTERVAL), 2 * GN_SEC);
+}
+
 static void on_probe(struct gn_timer *timer)
 {
 	struct gn_supervisor *s = timer->context;
@@ -20,7 +29,7 @@ static void on_probe(struct gn_timer *timer)
 	}
 	if (s->prober && !gn_exchanger_in_flight(s->prober))
 		gn_exchange_start(s->prober, NULL, GN_NEVER, 0);
-	gn_timer_set(&s->loop, timer, gn_now() + PROBE_INTERVAL);
+	gn_timer_set(&s->loop, timer, gn_now() + probe_interval(s));
 }
 
 static void on_probe_exit(void *context, uint64_t tag GN_UNUSED, const struct gn_exchange_result *result)

@@ -40,7 +40,8 @@ struct gn_workers {
 	struct gn_links links;
 	struct gn_worker *each;
 	uint32_t n;
-	gn_dur min_delay; /* see gn_links_min_delay() */
+	gn_dur min_delay;      /* see gn_links_min_delay() */
+	bool has_virtual_time; /* every sleep ends on time */
 	atomic_bool pausing;
 	pthread_mutex_t pause;
 	/* How late recent packets were sent to a switch or router, which may pass them to another link. The

@@ -212,8 +212,9 @@ static int client_requests_open(struct gn_client *c, struct gn_err *err)
 				       : gn_client_exchanger(c, o, &c->requests, err);
 }
 
-#define FLUSH_INTERVAL (20 * GN_MSEC)
-#define ALIVE_INTERVAL GN_SEC
+#define FLUSH_INTERVAL	       (20 * GN_MSEC)
+#define VIRTUAL_FLUSH_INTERVAL (200 * GN_MSEC) /* a client cannot stall there, and each wakeup is costly */
+#define ALIVE_INTERVAL	       GN_SEC
 
 enum { QUEUE_MAX = 1 << 19 }; /* records that may wait for the main process during the run */
 
@@ -288,7 +289,8 @@ static void on_flush(struct gn_timer *timer)
 	if (c->n_queued)
 		p->flushed = now;
 	deliver(c, MSG_DONTWAIT);
-	gn_timer_set(&c->loop, timer, now + FLUSH_INTERVAL);
+	gn_timer_set(&c->loop, timer,
+		     now + (c->o->has_virtual_time ? VIRTUAL_FLUSH_INTERVAL : FLUSH_INTERVAL));
 }
 
 /* ---- orders and signals ---- */

@@ -1,0 +1,39 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# What --virtual-time refuses. None of this needs its kernel; tests/virtual has the runs.
+. "$(dirname "$0")/../lib.sh"
+unset SUDO_UID SUDO_GID
+cd "$work" || exit 1
+echo '{nodes: [{name: a, command: sleep 9}, {name: b}], links: [{between: [a, b]}], duration: 2s}' >t.yaml
+
+# refused PATTERN OPTION...
+refused() {
+	local text
+	text=$(gn run t.yaml --virtual-time "${@:2}" 2>&1)
+	has "${*:2}" "$? ${text##*$'\n'}" "^2 .*$1"
+}
+refused 'test command runs on the wall clock' -- true
+refused 'published ports' --set 'nodes.a.ports=[80]'
+refused 'CPU limit of a' --set nodes.a.cpu=50%
+refused 'CPU limit of a' --set 'schedule=[{at: 1s, cpu: 10%, node: a}]'
+refused 'node a has a "writable" path' --set "nodes.a.writable=[$work]"
+refused 'node a runs a container' --set nodes.a.image=redis
+refused 'remove that option or --kernel' --kernel host
+refused 'remove that option or --on' --on slurm
+check "a refusal creates nothing" test ! -e results
+for command in "hunt t.yaml --queue amqp://localhost/" "study loglog --machine cluster"; do
+	# shellcheck disable=SC2086
+	has "$command" "$(gn $command --virtual-time 2>&1)" 'a kernel of its own on this machine'
+done
+has "a worker cannot use it" "$(gn worker --virtual-time 2>&1) $(gn worker --kernel virtual 2>&1)" \
+	'unknown option --virtual-time.*expected auto, host or uml'
+
+if [ "$(id -u)" = 0 ]; then
+	SUDO_UID=1000 SUDO_GID=1000 refused 'without sudo' -q
+	hide=(unshare -m sh -c 'mount -t tmpfs none /var/cache && exec "$@"' -)
+fi
+if [ ! -d /var/cache/gossipnet ] || { [ -v hide ] && "${hide[@]}" true 2>/dev/null; }; then
+	[ -d /var/cache/gossipnet ] || hide=()
+	has "without the kernel" "$("${hide[@]}" "$GN" run t.yaml --virtual-time 2>&1)" '"make kernel".*/kernel/build$'
+fi
+finish

@@ -1,0 +1,47 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# A run in virtual time ends, whatever its programs do, and nothing on the wall clock can steer it.
+. "$(dirname "$0")/lib"
+
+pair "sleep 1; exec awk 'BEGIN { while (1) ; }'" >spins.yaml
+virtual spins spins.yaml
+same "a loop without system calls: exit status" $? 1
+has "a loop without system calls is named" "$(<spins.log)" 'node a: the process awk has computed for five seconds'
+within "the run ends at once (ms)" "$(sql spins/run.db "SELECT value / 1e6 FROM meta WHERE key = 'ended_ns'")" 900 1100
+replays "that failure" spins
+pair "exec awk 'BEGIN { while (1) ; }'" >early.yaml
+virtual early early.yaml --set 'nodes.a.ready={port: 80}'
+has "such a loop during the start is named" "$(<early.log)" 'node a: the process awk has computed'
+
+for wait in pass 'os.getppid()' 'os.sched_yield()'; do
+	pair "/usr/bin/python3 -Sc 'import os, time; end = time.time() + 0.2; exec(\"while time.time() < end: $wait\")'; echo done; sleep 9" >polls.yaml
+	rm -rf polls
+	virtual polls polls.yaml
+	same "a loop of $wait that waits for the clock ends" "$? $(output polls)" "0 done"
+done
+pair 'sleep 3600; date +%s; sleep 9' 3605s >hour.yaml
+virtual hour hour.yaml
+same "an hour passes" "$(output hour)" 1893459600
+
+pair 'while sleep 0.01; do :; done' 999m >endless.yaml
+"$GN" run endless.yaml --virtual-time -q -o interrupted 2>/dev/null &
+run=$!
+wait_for_start $run
+has "exec is refused" "$(gn exec interrupted a -- true 2>&1)" 'the run is in virtual time'
+has "a manual fault is refused" "$(gn fault interrupted kill a 2>&1)" 'the run is in virtual time'
+kill -TERM $run
+wait $run
+same "an interrupt keeps the result" "$(sql interrupted/run.db "SELECT value FROM meta WHERE key = 'ended_by'")" interrupt
+has "its replay is refused" "$(gn replay interrupted 2>&1)" 'is incomplete'
+
+for name in endless spins; do
+	"$GN" run $name.yaml --virtual-time -q -o killed-$name 2>/dev/null &
+	run=$!
+	wait_for_start $run
+	mapfile -t processes < <(descendants $run)
+	within "$name: the guest's processes" ${#processes[@]} 5 99
+	kill -KILL $run
+	wait $run 2>/dev/null
+	check "$name: kill -9 leaves no process" await prints '' still_run "${processes[@]}"
+done
+finish

@@ -1,0 +1,86 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# A run in virtual time repeats exactly, and a replay that does not is reported with its cause.
+. "$(dirname "$0")/lib"
+
+gcc -O2 -pthread -mrdrnd -mrdseed -o leaks "$top/tests/virtual/leaks.c"
+gcc -O2 -pthread -mrdrnd -mrdseed -static -o static-leaks "$top/tests/virtual/leaks.c"
+pair './leaks; ./static-leaks; cksum /proc/self/mountinfo /proc/cmdline; sleep 9' >leaks.yaml
+virtual first leaks.yaml
+same "exit status" $? 0
+start_loops
+virtual second-with-a-longer-name leaks.yaml
+end_loops
+virtual other leaks.yaml --seed 2
+same "the verdict beside busy loops" "$(sql second-*/run.db "SELECT value FROM meta WHERE key = 'verdict'")" valid
+same "both programs have run" "$(output first | grep -c '^varies threads')" 2
+same "the same seed gives the same values" "$(output second-with-a-longer-name)" "$(output first)"
+same "another seed changes each value" "$(output other | grep ^varies | grep -xF "$(output first)")" ''
+same "bytes that resemble RDTSC stay" "$(output first | grep -c '^data 310f f31$')" 2
+has "the summary names the kind of time" "$(<first.log)" '^time: virtual'
+has "so does compare" "$(gn compare first other 2>&1)" '^A  first.*virtual time'
+replays "the run" first
+has "a live result is refused" "$(gn sim quickstart -q -o sim && gn replay sim 2>&1)" 'did not run in virtual time'
+
+# Faults of every kind, with both shapers.
+cat >faults.yaml <<'EOF'
+duration: 8s
+nodes:
+  - {name: web, count: 2, command: exec /usr/bin/python3 -m http.server 80, ready: {port: 80}}
+  - {name: disk, disk: ext4, command: 'while sleep 0.3; do date +%s%N | tee -a /var/lib/log; sync; done'}
+  - {name: shifted, monotonic_offset: 1000s, command: cut -d. -f1 /proc/uptime; sleep 99}
+  - {name: client}
+  - {name: lan, kind: switch}
+links:
+  - {between: [web, lan], delay: 2ms, jitter: 1ms, loss: 2%}
+  - {between: [disk, lan]}
+  - {between: [shifted, lan]}
+  - {between: [client, lan], delay: 1ms}
+clients: [{name: get, node: client, target: web, rate: 10, http: {url: "http://$TARGET/lib"}}]
+schedule:
+  - {at: 1s, clock: +100s, node: disk}
+  - {at: 2s, kill: web1, for: 1s}
+  - {at: 3s, power-off: disk, for: 1s}
+  - {at: 4s, partition: [[client]], for: 2s}
+  - {at: 5s, pause: web2, for: 2s}
+checks: [{max_latency: 9s, percentile: 50}]
+EOF
+touch lib
+for shaper in netem user; do
+	virtual $shaper faults.yaml --shaper $shaper
+	replays "a run with faults and the shaper $shaper" $shaper
+done
+within "the capture of the replay has packets" "$(sql netem/replay/run.db 'SELECT count(*) FROM packet')" 200 9999
+has "the clock begins in 2030, and steps" "$(output netem | grep ^189 | cut -c-8 | uniq | xargs)" '^18934560 18934561'
+has "a time namespace" "$(output netem)" '^100[0-9]$'
+has "a bound on the latency is unjudged" "$(sql netem/run.db 'SELECT outcome, reason FROM grade')" \
+	'^unjudged.*virtual time omits'
+
+stopped=$(gn replay netem --at 5500ms 2>&1)
+same "a stopped replay: exit status" $? 0
+has "a stopped replay: the fault" "$stopped" '^fault in effect: partition'
+has "a stopped replay: the paused process" "$(sed -n '/^web2/,/^disk/p' <<<"$stopped")" 'threads: [0-9]+ stopped'
+has "a stopped replay: a waiting process" "$(sed -n '/^web1/,/^web2/p' <<<"$stopped")" '1 in poll\(\)'
+has "a stopped replay: the client's connection" "$stopped" 'tcp client:[0-9]+ to web.:80: syn-sent'
+has "a time after the end is refused" "$(gn replay first --at 1m 2>&1)" 'the run ends after 2.0'
+
+pair 'cat input; sleep 9' >input.yaml
+echo one >input
+virtual changed input.yaml
+echo two >input
+differs=$(gn replay changed -q 2>&1)
+same "a changed file: exit status" $? 3
+has "a changed file: the first row" "$differs" 'NOT exact.* table output, of node a'
+has "a changed file: the cause" "$differs" 'has changed since the original'
+(for i in $(seq 3000); do echo "$i" >next && mv next input && sleep 0.02; done) &
+writer=$!
+differs=$(gn replay changed -q 2>&1)
+kill $writer
+has "a file that keeps changing: the first call" "$differs" 'first: .* in node a, cat .*(read|write)\(\)'
+
+if [ "$(id -u)" = 0 ]; then
+	install -d -o 65534 own
+	as_user 0 gossipnet run leaks.yaml --virtual-time -q -o own/run
+	has "an ordinary user's replay" "$(as_user 0 gossipnet replay own/run -q 2>&1)" '^replay: exact'
+fi
+finish
