@@ -28,7 +28,7 @@ int cmd_replay(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 		return gn_fail(err, -EINVAL, "--at %s: expected a time such as 10s", o->at);
 	int r = gn_check_virtual_time_user(err) ?: gn_result_dir_find(argv[1], &dir, err);
 
-	r = r ?: gn_replay_check(dir, err) ?: gn_result_open(dir, &db, err);
+	r = r ?: gn_replay_check(dir, &lo.replay, err) ?: gn_result_open(dir, &db, err);
 	if (r)
 		return r;
 	GN_CLEANUP(gn_free_p) char *file = gn_format("%s/topology.yaml", dir);

@@ -14,7 +14,14 @@
 /* A trace is large, so a run keeps only its digest, and a replay keeps it only after a difference. */
 #define TRACE "system-calls.txt"
 
-int gn_replay_check(const char *dir, struct gn_err *err)
+static bool was_stopped(const char *dir)
+{
+	GN_CLEANUP(gn_free_p) char *snapshot = gn_format("%s/" GN_SNAPSHOT_FILE, dir);
+
+	return access(snapshot, F_OK) == 0;
+}
+
+int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	const int r = gn_result_open(dir, &db, err);
@@ -27,8 +34,14 @@ int gn_replay_check(const char *dir, struct gn_err *err)
 			"%s did not run in virtual time, so it cannot be replayed; look for the same failure "
 			"with gossipnet run --virtual-time and several seeds",
 			dir);
-	if (gn_run_meta_is(db, "ended_by", "killed") || gn_run_meta_is(db, "ended_by", "interrupt"))
+	if (gn_run_meta_is(db, "ended_by", "killed") || gn_run_meta_is(db, "ended_by", "interrupt") ||
+	    was_stopped(dir))
 		return gn_fail(err, -EINVAL, "%s is incomplete; replay a run that has reached its end", dir);
+	const int64_t end = gn_run_meta_int(db, "ended_ns", 0);
+
+	if (o->stops && (int64_t)o->stop_at > end)
+		return gn_fail(err, -EINVAL, "--at: the run ends after %.3f s; choose an earlier time",
+			       (double)end / 1e9);
 	if (!gn_run_meta_is(db, "build", gn_exact_version) ||
 	    !gn_run_meta_is(db, "kernel_build", gn_virtual_kernel_id))
 		gn_log(GN_LOG_WARNING, "another version of gossipnet has made %s, so the replay may differ",
@@ -40,12 +53,11 @@ int gn_replay_check(const char *dir, struct gn_err *err)
 static int execute(const struct gn_live_options *o, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(gn_free_p) char *snapshot = gn_format("%s/" GN_SNAPSHOT_FILE, o->output);
 	const int status = gn_live_run(o, err);
 
 	if (status == -EINVAL || gn_result_open(o->output, &db, NULL) ||
 	    gn_run_meta_is(db, "ended_by", "killed") ||
-	    (gn_run_meta_is(db, "ended_by", "interrupt") && access(snapshot, F_OK)))
+	    (gn_run_meta_is(db, "ended_by", "interrupt") && !was_stopped(o->output)))
 		return status < 0 ? status : gn_wrap(err, -EIO, "the replay is incomplete");
 	return 0;
 }
@@ -97,8 +109,7 @@ static int print_stopped(const char *dir, gn_time t, FILE *out, struct gn_err *e
 	if (r)
 		return r;
 	if (!snapshot)
-		return gn_fail(err, -EINVAL, "--at: the run ends after %.3f s; choose an earlier time",
-			       (double)gn_run_meta_int(db, "ended_ns", 0) / 1e9);
+		return gn_fail(err, -EIO, "the replay has ended before the time of --at; see %s/log", dir);
 	for (size_t i = 0; i < GN_ARRAY_LEN(lines); i++) {
 		GN_EACH_OPTIONAL_ROW (q, db, lines[i], GN_ROW(gn_ns(t))) {
 			GN_CLEANUP(gn_free_p) char *line = gn_printable(gn_db_string(q, 0), SIZE_MAX);

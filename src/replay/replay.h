@@ -5,8 +5,9 @@
 
 #include "live/roles/start.h"
 
-/* Return: 0 if the result in @dir is from a complete run in virtual time, and otherwise -EINVAL. */
-int gn_replay_check(const char *dir, struct gn_err *err);
+/* Check that the result in @dir is from a complete run in virtual time, which reaches the stop in @o. Return:
+ * 0 or -Exxx. */
+int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct gn_err *err);
 
 /**
  * gn_replay() - execute the run @o, whose topology is that of the result @original, and compare the two.

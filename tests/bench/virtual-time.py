@@ -45,7 +45,8 @@ CLUSTERS = {
 MAP_AND_COMPARE = """
 import mmap, sys
 for path in sys.argv[1:]:
-    with open(path, "rb") as f, mmap.mmap(f.fileno(), 0, mmap.MAP_PRIVATE, mmap.PROT_READ | mmap.PROT_EXEC) as m:
+    prot = mmap.PROT_READ | mmap.PROT_EXEC
+    with open(path, "rb") as f, mmap.mmap(f.fileno(), 0, mmap.MAP_PRIVATE, prot) as m:
         pages = [(at, f.read(4096)) for at in range(0, len(m), 4096)]
         print(path, *(at + i for at, page in pages if page != m[at:at + 4096]
                       for i, byte in enumerate(page) if byte != m[at + i]), flush=True)
@@ -96,7 +97,8 @@ def repeat(args, work):
     row("cluster", "runs", "distinct results", "verdicts", "faults")
     for name in args.names or CLUSTERS:
         file, group = CLUSTERS[name]
-        faults = f"schedule=[{{at: 1s, partition: [[{group}1]], for: 2s}}, {{at: 4s, kill: {group}2, for: 1s}}]"
+        faults = "schedule=" + json.dumps([{"at": "1s", "partition": [[f"{group}1"]], "for": "2s"},
+                                           {"at": "4s", "kill": f"{group}2", "for": "1s"}])
 
         def once(i):
             return run(file, work / f"{name}-{i}", VIRTUAL, "--set", faults, "--set", "duration=10s")
@@ -163,12 +165,14 @@ def findings(args, work):
                          "--findings", 1, "-o", hunt)
         if done.returncode != 3:
             sys.exit(done.stdout + done.stderr)
-        seconds, finding = time.monotonic() - start, json.loads((hunt / "hunt.json").read_text())["findings"][0]
+        seconds = time.monotonic() - start
+        finding = json.loads((hunt / "hunt.json").read_text())["findings"][0]
         file = hunt / finding["file"]
 
         def failure(result):
             return meta(result, "system_calls_digest"), query(result, """
-                SELECT title, reason FROM grade WHERE outcome = 'failed' UNION SELECT kind, t_ns FROM crash""")
+                SELECT title, reason FROM grade WHERE outcome = 'failed'
+                UNION SELECT kind, t_ns FROM crash""")
         found = failure(file.with_suffix(""))
         with ThreadPoolExecutor(os.cpu_count()) as pool:
             equal = list(pool.map(lambda i: failure(run(file, work / f"{name}-{i}", VIRTUAL)),

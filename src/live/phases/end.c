@@ -175,7 +175,7 @@ static void report_environment(struct emulation *e)
 
 	if (gn_sysctls_tcp_differed(e->net, &why))
 		gn_emulation_warn(e, why.text);
-	if (gn_node_dirs_check_space(e->o->dir, e->o->environment.is_guest, &why) < 0)
+	if (gn_node_dirs_check_space(e->o->dir, &e->o->environment, &why) < 0)
 		gn_emulation_fail(e, GN_FAILURE_DISK, why.text);
 }
 

@@ -87,6 +87,14 @@ static void handle_status(struct guest_run *g, const struct gn_channel_message *
 		gn_channel_send(g->channel, GN_MESSAGE_INTERRUPT, &g->run->test->is_interrupted, 1, NULL);
 }
 
+/* What happens to the nodes while a stopped replay shuts down is not part of the run. */
+static bool has_stopped(const struct gn_run *run)
+{
+	GN_CLEANUP(gn_free_p) char *snapshot = gn_format("%s/" GN_SNAPSHOT_FILE, run->dir.path);
+
+	return run->replay.stops && access(snapshot, F_OK) == 0;
+}
+
 static void handle_log(struct guest_run *g, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
@@ -98,7 +106,7 @@ static void handle_log(struct guest_run *g, const struct gn_channel_message *m)
 					    path + strlen(GN_VIRTUAL_RESULT))
 				: NULL;
 
-	if (line && level <= GN_LOG_DEBUG)
+	if (line && level <= GN_LOG_DEBUG && !has_stopped(g->run))
 		gn_run_log(g->run, (enum gn_log_level)level, translated ?: line);
 }
 

@@ -16,7 +16,8 @@ bool gn_needs_node_dirs(const struct gn_topology *t)
 	return gn_has_programs(t) || t->n_commands || t->n_clients || gn_any_check_pings(t);
 }
 
-int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_err *err)
+int gn_node_dirs_check_space(const char *result_dir, const struct gn_environment *environment,
+			     struct gn_err *err)
 {
 	enum { RESERVE = 1 << 20 }; /* a file system refuses writes a little before its last block */
 	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", result_dir);
@@ -32,7 +33,9 @@ int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_er
 		err, -ENOSPC,
 		"the disk for the nodes' files is full, so files and output in %s may be cut short; %s",
 		nodes,
-		is_guest && fs.f_type == TMPFS_MAGIC
+		environment->has_virtual_time
+			? "in virtual time, these files may fill only half of the guest's memory, so store less"
+		: environment->is_guest && fs.f_type == TMPFS_MAGIC
 			? "install e2fsprogs, and choose a directory on a Linux file system with -o"
 			: "free some space, or choose another directory with -o");
 }

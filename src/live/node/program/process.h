@@ -53,7 +53,8 @@ enum gn_crash_kind gn_program_classify_crash(const struct gn_program *program, s
 bool gn_needs_node_dirs(const struct gn_topology *t);
 
 /* Check that the disk with the nodes' directories is not full. Return: 0, or -ENOSPC with a message. */
-int gn_node_dirs_check_space(const char *result_dir, bool is_guest, struct gn_err *err);
+int gn_node_dirs_check_space(const char *result_dir, const struct gn_environment *environment,
+			     struct gn_err *err);
 
 /* Remove the mount points and sockets that were only needed during the run. */
 void gn_node_dirs_clean_up(const struct gn_program_common *c);
