@@ -16,8 +16,11 @@
 #include <linux/sched/clock.h>
 #include <linux/sched/signal.h>
 #include <linux/siphash.h>
+#include <linux/slab.h>
+#include <linux/socket.h>
 #include <linux/time_namespace.h>
 #include <linux/uaccess.h>
+#include <linux/uio.h>
 #include <linux/utsname.h>
 #include <asm/syscall.h>
 #include <asm/unistd.h>
@@ -91,7 +94,10 @@ static struct virtual_clock *current_clock(void)
 	return &((struct stub_data *)current_mm_id()->stack)->clock;
 }
 
-/* Page faults depend on the page cache, which observers share. They leave the clock's reads uncharged. */
+/*
+ * Page faults depend on the page cache, which observers share, and on the memory that a program inherits from
+ * one. A fault is therefore not counted, and does not settle the reads of the clock.
+ */
 void virtual_time_resume(struct virtual_clock *clock)
 {
 	struct timespec64 monotonic = {}, boottime = {};
@@ -103,6 +109,7 @@ void virtual_time_resume(struct virtual_clock *clock)
 	clock->monotonic = timespec64_to_ns(&monotonic);
 	clock->boottime = timespec64_to_ns(&boottime);
 	clock->read_cost = is_observer() ? 0 : READ_COST;
+	current->min_flt = current->maj_flt = current->signal->maxrss = 0;
 }
 
 /*
@@ -194,17 +201,47 @@ void virtual_time_fault_ahead(struct vm_area_struct *vma, unsigned long address)
 
 /* ---- the trace ---- */
 
-/* Return a hash of the first bytes that the call has written, or 0. */
-static u32 hash_of_data(int syscall, struct uml_pt_regs *regs, long result)
+/* Prepare to read the data of a call that writes or sends. *@iov is as for import_iovec(), with room for one
+ * entry. */
+static ssize_t import_data(int syscall, struct uml_pt_regs *regs, struct iovec **iov, struct iov_iter *iter)
 {
-	static const siphash_key_t key;
-	u8 data[256];
-	const size_t len = min_t(size_t, result, sizeof(data));
+	void __user *address = (void __user *)UPT_SYSCALL_ARG2(regs);
+	struct user_msghdr message;
 
-	if (result <= 0 || (syscall != __NR_write && syscall != __NR_pwrite64 && syscall != __NR_sendto) ||
-	    copy_from_user(data, (void __user *)UPT_SYSCALL_ARG2(regs), len))
+	switch (syscall) {
+	case __NR_write:
+	case __NR_pwrite64:
+	case __NR_sendto:
+		return import_ubuf(ITER_SOURCE, address, UPT_SYSCALL_ARG3(regs), iter);
+	case __NR_writev:
+	case __NR_pwritev:
+	case __NR_pwritev2:
+		return import_iovec(ITER_SOURCE, address, UPT_SYSCALL_ARG3(regs), 1, iov, iter);
+	case __NR_sendmsg:
+		return copy_from_user(&message, address, sizeof(message))
+			       ? -EFAULT
+			       : import_iovec(ITER_SOURCE, message.msg_iov, message.msg_iovlen, 1, iov, iter);
+	default:
+		return -EINVAL;
+	}
+}
+
+/* Return a hash of the @written bytes of a call, or 0 if it is not one that writes. */
+static u32 hash_of_data(int syscall, struct uml_pt_regs *regs, long written)
+{
+	struct iovec only, *iov = &only;
+	siphash_key_t hash = {};
+	struct iov_iter iter;
+	u8 data[512];
+
+	if (written <= 0 || import_data(syscall, regs, &iov, &iter) < 0)
 		return 0;
-	return siphash(data, len, &key);
+	iov_iter_truncate(&iter, written);
+	for (size_t n; (n = copy_from_iter(data, sizeof(data), &iter));)
+		hash.key[0] = siphash(data, n, &hash);
+	if (iov != &only)
+		kfree(iov);
+	return hash.key[0];
 }
 
 void virtual_time_record(int syscall, struct uml_pt_regs *regs)

@@ -29,12 +29,14 @@ nodes:
   - {name: web, count: 2, command: exec /usr/bin/python3 -m http.server 80, ready: {port: 80}}
   - {name: disk, disk: ext4, command: 'while sleep 0.3; do date +%s%N | tee -a /var/lib/log; sync; done'}
   - {name: shifted, monotonic_offset: 1000s, command: cut -d. -f1 /proc/uptime; sleep 99}
+  - {name: usage, command: 'while sleep 0.5; do cat /proc/$$/stat /proc/self/statm; done'}
   - {name: client}
   - {name: lan, kind: switch}
 links:
   - {between: [web, lan], delay: 2ms, jitter: 1ms, loss: 2%}
   - {between: [disk, lan]}
   - {between: [shifted, lan]}
+  - {between: [usage, lan]}
   - {between: [client, lan], delay: 1ms}
 clients: [{name: get, node: client, target: web, rate: 10, http: {url: "http://$TARGET/lib"}}]
 schedule:
@@ -58,6 +60,8 @@ has "a bound on the latency is unjudged" "$(sql netem/run.db 'SELECT outcome, re
 
 stopped=$(gn replay netem --at 5500ms 2>&1)
 same "a stopped replay: exit status" $? 0
+same "a stopped replay: no message about its shutdown" "$(grep -c interrupted <<<"$stopped")" 0
+has "a stopped replay cannot be replayed" "$(gn replay netem/replay 2>&1)" 'is incomplete'
 has "a stopped replay: the fault" "$stopped" '^fault in effect: partition'
 has "a stopped replay: the paused process" "$(sed -n '/^web2/,/^disk/p' <<<"$stopped")" 'threads: [0-9]+ stopped'
 has "a stopped replay: a waiting process" "$(sed -n '/^web1/,/^web2/p' <<<"$stopped")" '1 in poll\(\)'
@@ -72,6 +76,11 @@ differs=$(gn replay changed -q 2>&1)
 same "a changed file: exit status" $? 3
 has "a changed file: the first row" "$differs" 'NOT exact.* table output, of node a'
 has "a changed file: the cause" "$differs" 'has changed since the original'
+seq 3000 >long
+pair 'dd if=long of=/var/lib/copy bs=1M status=none; sleep 9' >copy.yaml
+virtual copied copy.yaml
+sed -i 's/^2999$/2990/' long
+has "a change late in the data that a program writes" "$(gn replay copied -q 2>&1)" 'NOT exact'
 (for i in $(seq 3000); do echo "$i" >next && mv next input && sleep 0.02; done) &
 writer=$!
 differs=$(gn replay changed -q 2>&1)
