@@ -42,7 +42,7 @@ lint-format:
 lint-cppcheck:
 	$(Q)cppcheck --quiet --error-exitcode=1 --inline-suppr --std=c11 --enable=warning,performance,portability \
 		--suppress=missingIncludeSystem -D_GNU_SOURCE -DGN_VERSION=\"\" -DGN_SOURCES=\"\" \
-		'-D__GLIBC_PREREQ(major,minor)=1' -Isrc -Iinclude src
+		-DGN_KERNEL_ID=\"\" '-D__GLIBC_PREREQ(major,minor)=1' -Isrc -Iinclude src
 
 lint-shell:
 	$(Q)shellcheck $(SHELL_FILES)

@@ -5,9 +5,9 @@
 
 #include "live/uml/virtual_kernel.h"
 #include "replay/replay.h"
+#include "report/format.h"
 #include "store/reader.h"
 #include "store/tables.h"
-#include "report/format.h"
 
 enum { VALUE_MAX = 300 };
 

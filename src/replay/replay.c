@@ -4,21 +4,19 @@
 #include <string.h>
 
 #include "live/uml/virtual_kernel.h"
+#include "report/format.h"
 #include "store/directory.h"
 #include "store/reader.h"
-#include "store/tree.h"
 #include "util/log.h"
-#include "report/format.h"
 #include "util/version.h"
 
 /* A trace is large, so a run keeps only its digest, and a replay keeps it only after a difference. */
 #define TRACE "system-calls.txt"
 
-static bool was_stopped(const char *dir)
+/* A run that was killed, interrupted or stopped has no digest. */
+static bool is_complete(sqlite3 *db)
 {
-	GN_CLEANUP(gn_free_p) char *snapshot = gn_format("%s/" GN_SNAPSHOT_FILE, dir);
-
-	return access(snapshot, F_OK) == 0;
+	return gn_run_meta_is(db, "system_calls_digest", NULL);
 }
 
 int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct gn_err *err)
@@ -34,8 +32,7 @@ int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct g
 			"%s did not run in virtual time, so it cannot be replayed; look for the same failure "
 			"with gossipnet run --virtual-time and several seeds",
 			dir);
-	if (gn_run_meta_is(db, "ended_by", "killed") || gn_run_meta_is(db, "ended_by", "interrupt") ||
-	    was_stopped(dir))
+	if (!is_complete(db))
 		return gn_fail(err, -EINVAL, "%s is incomplete; replay a run that has reached its end", dir);
 	const int64_t end = gn_run_meta_int(db, "ended_ns", 0);
 
@@ -53,11 +50,11 @@ int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct g
 static int execute(const struct gn_live_options *o, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	GN_CLEANUP(gn_free_p) char *snapshot = gn_format("%s/" GN_SNAPSHOT_FILE, o->output);
 	const int status = gn_live_run(o, err);
 
 	if (status == -EINVAL || gn_result_open(o->output, &db, NULL) ||
-	    gn_run_meta_is(db, "ended_by", "killed") ||
-	    (gn_run_meta_is(db, "ended_by", "interrupt") && !was_stopped(o->output)))
+	    (!is_complete(db) && access(snapshot, F_OK)))
 		return status < 0 ? status : gn_wrap(err, -EIO, "the replay is incomplete");
 	return 0;
 }
@@ -130,7 +127,6 @@ int gn_replay(const char *original, struct gn_live_options o, FILE *out, struct 
 
 	o.kernel = GN_VIRTUAL_KERNEL;
 	o.trace = TRACE;
-	o.grades = NULL;
 	int r = execute(&o, err) ?: gn_first_different_row(original, o.output, until, &row, err);
 
 	if (!r && o.replay.stops)

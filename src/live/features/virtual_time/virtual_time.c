@@ -127,7 +127,8 @@ static int write_digest(struct gn_feature *f, struct gn_err *err GN_UNUSED)
 		return 0;
 	gn_proc_read(digest, sizeof(digest), AT_FDCWD, GN_VIRTUAL_PARAMETERS "/digest");
 	digest[strcspn(digest, "\n")] = '\0';
-	gn_store_meta(f->e->store, "system_calls_digest", digest);
+	if (!f->e->interrupted)
+		gn_store_meta(f->e->store, "system_calls_digest", digest);
 	gn_store_meta_int(f->e->store, "zero_ns", (int64_t)f->e->start);
 	return 0;
 }
