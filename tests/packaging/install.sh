@@ -58,7 +58,8 @@ for page in man/*.[1-8]; do
 	check "page $page" cmp -s "$page" "$share/man/man${page##*.}/${page##*/}"
 done
 check "the header of protocols" cmp -s include/gossipnet/protocol.h "$there/include/gossipnet/protocol.h"
-same "files" "$(find "$there" -type f | wc -l)" "$((1 + $(find topo-moved netem-moved -name '*.yaml' -o -name '*.py' -o -name '*.go' -o -name go.mod -o -name '*.trace' | grep -vc /gallery/) + 1 + $(find man -name '*.[1-8]' | wc -l) + 1 + 3 + 1 + 1 + 1))"
+same "the sources of the kernel for virtual time" "$("$share/gossipnet/kernel/build" --id)" "$(kernel/build --id)"
+same "files" "$(find "$there" -type f | wc -l)" "$((1 + $(find topo-moved netem-moved -name '*.yaml' -o -name '*.py' -o -name '*.go' -o -name go.mod -o -name '*.trace' | grep -vc /gallery/) + 1 + $(find man -name '*.[1-8]' | wc -l) + 1 + 3 + 1 + 1 + 1 + $(find kernel -type f | wc -l)))"
 has "the worker's unit" "$(cat "$there/lib/systemd/system/gossipnet-worker.service")" '^ExecStart=/opt/gn/bin/gossipnet '
 check "the dissector for Wireshark" cmp -s wireshark/gossipnet.lua "$share/gossipnet/gossipnet.lua"
 mv gossipnet-moved gossipnet

@@ -97,7 +97,8 @@ static const char *console_without(long denied, uid_t uid)
 						     .environment = (char *const[]){ NULL },
 						     .channel = console,
 						     .console = console,
-						     .disk = -1,
+						     .file = -1,
+						     .cpu = -1,
 						     .uid = uid,
 						     .gid = uid,
 						     .plain = true };
