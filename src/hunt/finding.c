@@ -358,7 +358,7 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 static int adopt(struct investigation *v, struct gn_candidate c, uint32_t least, struct gn_err *err)
 {
 	struct gn_finding *f = v->f;
-	struct gn_trial_outcome outcomes[LIVE_REPEATS];
+	struct gn_trial_outcome outcomes[LIVE_REPEATS] = { 0 };
 	const struct gn_hunter_runs runs = { .outcomes = outcomes,
 					     .n = !v->h->is_exact ? LIVE_REPEATS
 						  : v->h->live	  ? 2

@@ -135,8 +135,8 @@ int gn_first_different_row(const char *original, const char *replay, gn_time unt
 	int r = gn_result_open(original, &a, err) ?: gn_result_open(replay, &b, err);
 
 	/* The table meta comes last, because its digest says the least about a difference. */
-	for (enum gn_db_table t = GN_N_TABLES; !r && t-- > 0;) {
-		GN_CLEANUP(gn_free_p) char *sql = query_for(t, tables[t], until);
+	for (int t = GN_N_TABLES - 1; !r && t >= 0; t--) {
+		GN_CLEANUP(gn_free_p) char *sql = query_for((enum gn_db_table)t, tables[t], until);
 
 		r = sql ? compare_table((sqlite3 *[]){ a, b }, tables[t], sql, &first, err) : 0;
 	}

@@ -99,12 +99,13 @@ static int print_stopped(const char *dir, gn_time t, FILE *out, struct gn_err *e
 		"  WHERE t_ns <= ?1 GROUP BY s.name, id) GROUP BY name",
 	};
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/" GN_SNAPSHOT_FILE, dir);
-	GN_CLEANUP(gn_fclose_p) FILE *snapshot = fopen(path, "re");
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	const int r = gn_result_open(dir, &db, err);
 
 	if (r)
 		return r;
+	FILE *snapshot = fopen(path, "re");
+
 	if (!snapshot)
 		return gn_fail(err, -EIO, "the replay has ended before the time of --at; see %s/log", dir);
 	for (size_t i = 0; i < GN_ARRAY_LEN(lines); i++) {
@@ -116,6 +117,7 @@ static int print_stopped(const char *dir, gn_time t, FILE *out, struct gn_err *e
 	}
 	for (int c; (c = getc(snapshot)) != EOF;)
 		putc(c, out);
+	fclose(snapshot);
 	return 0;
 }
 
