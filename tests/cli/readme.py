@@ -20,6 +20,13 @@ case("the first topology is all of topo/quickstart.yaml",
 case("the second is part of topo/etcd.yaml", excerpt in (TOP / "topo/etcd.yaml").read_text())
 
 
+def argument_exists(words):
+    """A replay names the result of an earlier run in virtual time. The other commands name a file."""
+    if words[1] == "replay":
+        return ["./gossipnet", "run", f"topo/{words[2]}.yaml", "--virtual-time"] in commands
+    return (TOP / words[2]).is_file()
+
+
 def check_command(words, shown):
     """Check a command of the README. @shown has the lines of its output there."""
     name = " ".join(words)
@@ -34,7 +41,7 @@ def check_command(words, shown):
     else:
         known = re.findall(r"--[a-z-]+", gn(words[1], "--help").stdout)
         case(f"{name}: the command, its file and its options exist",
-             words[0] == "./gossipnet" and known and (TOP / words[2]).is_file()
+             words[0] == "./gossipnet" and known and argument_exists(words)
              and all(word in known for word in words if word.startswith("--")))
     if words[-1] == "topo/quickstart.yaml":
         # The times of a live run vary, so only the form of its summary is compared with a simulation.
