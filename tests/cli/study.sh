@@ -69,12 +69,14 @@ live_only='suspect|shaper|has_.*|(outage|downtime|latency_p..|agreement)_ns|erro
 live_only+='|stale.*|(nonlinearizable|diverged)_keys|missed_own_writes|nonmonotonic_reads|.*_values|refused_but_applied'
 # tests/cli/stream-report.py covers those of streams.
 streams_only='duplicates|unreceived|canceled|queue_wait_ns|control_.*|sent_|Ns|Ar|kind'
+# Only a study in virtual time stores this key.
+virtual_only='time'
 for table in meta metric; do
 	same "keys of $table" "$(for study in small members parted; do
 		sql results/$study/study.db "SELECT DISTINCT key FROM $table"
 	done | sort -u | xargs)" \
 		"$(awk -v t="${table^^}" '$1 == ".Sh" { on = $4 == t } on && /^\.It Dv/ { gsub(/\.It Dv | ,/, ""); print }' "$page" |
-			xargs -n 1 | sort | grep -vxE "$live_only|$streams_only" | xargs)"
+			xargs -n 1 | sort | grep -vxE "$live_only|$streams_only|$virtual_only" | xargs)"
 done
 
 # The failure detection metrics match the tables of the same run simulated separately.
