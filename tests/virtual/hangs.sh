@@ -12,6 +12,11 @@ replays "that failure" spins
 pair "exec awk 'BEGIN { while (1) ; }'" >early.yaml
 virtual early early.yaml --set 'nodes.a.ready={port: 80}'
 has "such a loop during the start is named" "$(<early.log)" 'node a: the process awk has computed'
+pair "exec /usr/bin/python3 -Sc 'import signal; signal.signal(15, lambda *_: any(iter(int, 1))); signal.pause()'" >late.yaml
+virtual late late.yaml
+same "such a loop during the stop: exit status" $? 1
+same "such a loop during the stop is named once" "$(grep -c '^gossipnet: node a: the process python3 has computed' late.log)" 1
+same "so is the one during the run" "$(grep -c '^gossipnet: node a: the process awk has computed' spins.log)" 1
 
 for wait in pass 'os.getppid()' 'os.sched_yield()'; do
 	pair "/usr/bin/python3 -Sc 'import os, time; end = time.time() + 0.2; exec(\"while time.time() < end: $wait\")'; echo done; sleep 9" >polls.yaml

@@ -19,6 +19,11 @@ same "the file gives the finding's run" "$(sql finding/run.db "$digest")" "$(sql
 gn hunt lost-retry.yaml --virtual-time --runs 12 --set nodes.n.environment.FIXED=true -q -o control 2>/dev/null
 same "the corrected program has no finding" $? 0
 
+pair "test -e /var/lib/started && exec awk 'BEGIN { while (1) ; }'; touch /var/lib/started; exec sleep 999" >spins.yaml
+gn hunt spins.yaml --virtual-time --findings 1 --runs 12 -o spins >spins.log 2>&1
+same "a loop after a restart is a finding" $? 3
+has "that finding names the process" "$(<spins.log)" '^found: node a: the process awk has computed'
+
 cat >loss.study.yaml <<'EOF'
 topology: {include: lost-retry.yaml, schedule: [{at: 1s, kill: n1, for: 500ms}]}
 backend: live

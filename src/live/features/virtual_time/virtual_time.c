@@ -68,6 +68,22 @@ static void poll_starting(struct gn_feature *f)
 	check_spinning(f, &f->e->cannot_start);
 }
 
+/* A spin is the program's own failure, like a crash. A hunt must not take it for a fault that cannot be
+ * injected. */
+static int check_health(struct gn_feature *f, struct gn_err *err)
+{
+	struct emulation *e = f->e;
+	struct gn_err why;
+	const int r = check_spinning(f, &why);
+
+	if (r && e->start && e->outcome.failure < GN_FAILURE_CRASH) {
+		gn_emulation_record_failure(e, GN_FAILURE_CRASH, why.text);
+		if (e->ended) /* while the nodes stop, no caller prints the error */
+			gn_emulation_error(e, why.text);
+	}
+	return r ? gn_fail(err, r, "%s", why.text) : 0;
+}
+
 static void describe(struct gn_feature *f)
 {
 	if (!is_active(f))
@@ -141,7 +157,7 @@ const struct gn_feature_type gn_feature_virtual_time = {
 	.on_ready = leave_instant,
 	.describe = describe,
 	.set_start = set_start,
-	.check_health = check_spinning,
+	.check_health = check_health,
 	.end = end,
 	.write = write_digest,
 	.destroy = destroy,
