@@ -174,7 +174,10 @@ void gn_agenda_estimate(const struct gn_hunter *h)
 		longest = GN_MAX(longest, length);
 		runs = (uint32_t)i + 1;
 	}
+	/* The length of a run in virtual time says nothing about its cost, but the runs so far do. */
+	const gn_dur spent = gn_hunter_spent(h);
+	const gn_dur rest = h->is_exact ? spent / (r->coverage.runs + 1) * runs : total / parallel + longest;
+
 	r->needed[GN_HUNT_RUNS] = r->coverage.runs + (uint64_t)(2 * tries * runs);
-	r->needed[GN_HUNT_TIME] =
-		gn_hunter_spent(h) + (gn_dur)(2 * tries * (double)(total / parallel + longest));
+	r->needed[GN_HUNT_TIME] = spent + (gn_dur)(2 * tries * (double)rest);
 }
