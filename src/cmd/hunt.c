@@ -169,7 +169,7 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 	if (!r && !subject->n_properties && !so.metric)
 		r = gn_fail(err, -EINVAL, "%s has no property to test; add checks, or shorten hunt.ignore",
 			    t->name);
-	if (!r && (r = gn_space_new(subject->topology, so.live, &ho.space, err)) == -EINVAL)
+	if (!r && (r = gn_space_new(subject->topology, &so, &ho.space, err)) == -EINVAL)
 		gn_wrap(err, r, "%s", t->hunt->place);
 	if (!r)
 		warn_about_endless_faults(t);

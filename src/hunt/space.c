@@ -118,6 +118,8 @@ static const char *find_obstacle(const struct gn_space *s, enum gn_drawn_kind ki
 
 	if (row->flags & GN_FOR_LIVE && !s->live)
 		return "it needs a live run; use --live";
+	if (row->verb == GN_ACTION_CPU && s->has_virtual_time)
+		return "in virtual time, computation takes no time";
 	if (gn_is_sidecar(t, node) && (row->scope != GN_ON_NODES || gn_verbs[row->verb].switches_power))
 		return "a sidecar shares the network and the power of its host";
 	if (row->flags & GN_FOR_GOSSIP && (!gossips || program))
@@ -166,7 +168,8 @@ static int probe(const struct gn_space *s, enum gn_drawn_kind kind, uint32_t nod
 	GN_CLEANUP(gn_free_p) char *entry = gn_fault_entry(s, &f);
 	const int r = gn_topology_plan_action(t, entry, 0, &planned, why);
 
-	if (r || !(row->flags & GN_USES_CGROUP) || t->hunt->kinds & 1u << kind)
+	/* A guest kernel has cgroups of its own. */
+	if (r || !(row->flags & GN_USES_CGROUP) || t->hunt->kinds & 1u << kind || s->has_virtual_time)
 		return r;
 	struct gn_topology limited = *t;
 
@@ -366,11 +369,15 @@ static void find_conflicts(struct gn_space *s)
 	}
 }
 
-int gn_space_new(const struct gn_topology *t, bool live, struct gn_space **ret, struct gn_err *err)
+int gn_space_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_space **ret,
+		 struct gn_err *err)
 {
 	struct gn_space *s = gn_alloc(1, sizeof(*s));
 
-	*s = (struct gn_space){ .topology = t, .fixed_seed = t->hunt->has_seeded_links, .live = live };
+	*s = (struct gn_space){ .topology = t,
+				.fixed_seed = t->hunt->has_seeded_links,
+				.live = o->live,
+				.has_virtual_time = o->has_virtual_time };
 	int r = gn_space_set_times(s, err);
 
 	find_conflicts(s);

@@ -3,6 +3,7 @@
  * applies to a target if the planner accepts a sample entry, so its rules are not repeated here. */
 #pragma once
 
+#include "hunt/subject.h"
 #include "hunt/fault.h"
 #include "util/rand.h"
 
@@ -62,7 +63,7 @@ struct gn_space {
 	gn_dur spacing; /* between the scenarios that share a run because starts are slow; otherwise 0 */
 
 	/* The remaining members are for the code that draws and formats faults. */
-	bool live;
+	bool live, has_virtual_time;
 	bool has_jitter; /* anywhere in the topology or its schedule */
 	gn_dur longest;
 	gn_time steady;		  /* from this time on, the cluster serves its clients */
@@ -85,11 +86,12 @@ struct gn_space {
 
 /**
  * gn_space_new() - derive the search space of @t, which must outlive it.
- * @live: the runs are live rather than simulated.
+ * @o: says whether the runs are simulated, live or in virtual time.
  *
  * Return: 0; -EINVAL if no fault applies, or if `hunt.kinds` names one that does not; -ENOMEM.
  */
-int gn_space_new(const struct gn_topology *t, bool live, struct gn_space **ret, struct gn_err *err);
+int gn_space_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_space **ret,
+		 struct gn_err *err);
 struct gn_space *gn_space_free(struct gn_space *s);
 
 /* Return how long a cluster with @pace may take to recover before that is a failure. */

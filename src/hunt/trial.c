@@ -88,7 +88,7 @@ static int emulate(const struct gn_subject *s, struct gn_trial trial, const char
 	struct gn_watch w = {
 		s, NULL, dir, trial.duration, trial.decisive, trial.probe, .notes_executables = trial.keep
 	};
-	int r = trial.probe ? gn_space_new(s->topology, true, &w.space, err) : 0;
+	int r = trial.probe ? gn_space_new(s->topology, &s->options, &w.space, err) : 0;
 
 	if (w.space)
 		trial.duration = gn_probe_duration(w.space, trial.probe);

@@ -16,8 +16,11 @@ virtual finding hunt-1/no-recovery.yaml
 same "the file of the finding fails" $? 1
 digest="SELECT value FROM meta WHERE key = 'system_calls_digest'"
 same "the file gives the finding's run" "$(sql finding/run.db "$digest")" "$(sql hunt-1/no-recovery/run.db "$digest")"
-gn hunt lost-retry.yaml --virtual-time --runs 12 --set nodes.n.environment.FIXED=true -q -o control 2>/dev/null
+gn hunt lost-retry.yaml --virtual-time --runs 12 --set nodes.n.environment.FIXED=true -o control >control.log 2>&1
 same "the corrected program has no finding" $? 0
+same "a hunt draws no CPU limit" "$(grep -cw cpu control.log)" 0
+has "a hunt for CPU limits is refused" "$(gn hunt lost-retry.yaml --virtual-time --set hunt.kinds=cpu 2>&1)" \
+	'remove cpu from "kinds".*computation takes no time'
 
 pair "test -e /var/lib/started && exec awk 'BEGIN { while (1) ; }'; touch /var/lib/started; exec sleep 999" >spins.yaml
 gn hunt spins.yaml --virtual-time --findings 1 --runs 12 -o spins >spins.log 2>&1

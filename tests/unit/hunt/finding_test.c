@@ -68,7 +68,7 @@ static void investigate(rule *r, uint32_t fewest, uint32_t most, uint32_t failur
 	assert_int_equal(gn_topology_load_text(&(struct gn_load_options){ .file = "t.yaml" }, text,
 					       strlen(text), gn_limits_default(), &t, &errors),
 			 0);
-	assert_int_equal(gn_space_new(t, false, &o.space, NULL), 0);
+	assert_int_equal(gn_space_new(t, &(struct gn_subject_options){ .live = false }, &o.space, NULL), 0);
 	gn_rand_init(&random, 1, GN_RAND_HUNT, 0);
 	crashes = r;
 	for (int i = 0; i < SCHEDULES; i++) {

@@ -85,7 +85,7 @@ static void shrink_many(predicate *fails, void (*check)(const struct gn_faults *
 
 	assert_int_equal(
 		gn_topology_load_text(&options, text, strlen(text), gn_limits_default(), &t, &errors), 0);
-	assert_int_equal(gn_space_new(t, false, &space, NULL), 0);
+	assert_int_equal(gn_space_new(t, &(struct gn_subject_options){ .live = false }, &space, NULL), 0);
 	gn_rand_init(&random, 1, GN_RAND_HUNT, 0);
 	for (int n = 0; n < SCHEDULES;) {
 		struct gn_candidate serial = { .seed = gn_rand_next(&random) };

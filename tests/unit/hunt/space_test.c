@@ -54,7 +54,7 @@ static struct fixture open_space(const char *file, const char *text, bool live)
 
 	f.t = load_from(file, text, live, f.error);
 	f.live = live || (f.t && gn_topology_check_sim(f.t, NULL));
-	if (f.t && gn_space_new(f.t, f.live, &f.s, &err))
+	if (f.t && gn_space_new(f.t, &(struct gn_subject_options){ .live = f.live }, &f.s, &err))
 		snprintf(f.error, sizeof(f.error), "%s", err.text);
 	gn_rand_init(&f.random, 1, GN_RAND_SCHEDULE, 0);
 	return f;
