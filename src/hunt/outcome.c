@@ -220,7 +220,7 @@ int gn_watch_judge(sqlite3 *db, const struct gn_watch *w, struct gn_trial_outcom
 	e->is_complete = ended >= w->duration;
 	if (e->is_complete && (w->has_waited || ended >= e->t->duration))
 		ret->extended = GN_MIN((ended / GN_SEC + 1) * GN_SEC, e->t->duration) - w->duration;
-	if (e->failure == GN_FAILURE_DISK)
+	if (e->failure == GN_FAILURE_DISK || e->failure == GN_FAILURE_MEMORY)
 		return gn_fail(err, -ENOSPC, "%s", e->reason.text);
 	return e->failure == GN_FAILURE_ERROR ? gn_trial_discard(ret, GN_TRIAL_REFUSED, e->reason.text)
 					      : judge(e, w->dir, ret, err);

@@ -42,4 +42,7 @@ has "a study measures the outages" "$(sql one/study.db "$metrics")" outage
 has "its report names the kind of time" "$(<one/report.md)" 'used virtual time'
 same "a study repeats exactly" "$(sql two/study.db "$metrics")" "$(sql one/study.db "$metrics")"
 has "a study does not mix the kinds of time" "$(gn study loss.study.yaml -o one 2>&1)" 'started with --virtual-time'
+pair "dd if=/dev/zero of=/dev/null bs=1500M count=1; sleep 9" >greedy.yaml
+has "a hunt ends if the guest runs out of memory" "$(gn hunt greedy.yaml --virtual-time --runs 2 -o greedy 2>&1)" \
+	"has used up its .* of memory"
 finish

@@ -4,7 +4,9 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/klog.h>
 #include <sys/resource.h>
+#include <sys/sysinfo.h>
 
 #include "live/checks/checks.h"
 #include "live/net/routes.h"
@@ -258,4 +260,24 @@ int gn_capacity_reserve(const struct gn_topology *t, const struct gn_environment
 	gn_capacity_reserve_neighbors(t, environment);
 	check_tcp_memory(t);
 	return 0;
+}
+
+/* The kernel's counters include the processes that a memory limit has killed, so only its log can tell. */
+int gn_capacity_check_guest_memory(const struct gn_environment *environment, struct gn_err *err)
+{
+	enum { READ_ALL = 3, LOG_SIZE = 1 << 20 };
+	struct sysinfo memory = { 0 };
+
+	if (!environment->is_guest || !gn_sysctl_read("/proc/vmstat", "oom_kill ", 0))
+		return 0;
+	GN_CLEANUP(gn_free_p) char *log = gn_alloc(LOG_SIZE + 1, 1);
+
+	if (klogctl(READ_ALL, log, LOG_SIZE) > 0 && !strstr(log, "Out of memory"))
+		return 0;
+	sysinfo(&memory);
+	return gn_fail(err, -ENOMEM,
+		       "the guest kernel has used up its %" PRIu64
+		       " MiB of memory, and killed a process; set "
+		       "\"memory\" for the nodes that need more, which enlarges the guest",
+		       (uint64_t)memory.totalram * memory.mem_unit >> 20);
 }

@@ -23,6 +23,9 @@ uint64_t gn_capacity_stream_memory(const struct gn_topology *t);
 int gn_capacity_reserve(const struct gn_topology *t, const struct gn_environment *environment,
 			struct gn_err *err);
 
+/* Return 0, or -ENOMEM if this is a guest kernel that has killed a process for lack of memory. */
+int gn_capacity_check_guest_memory(const struct gn_environment *environment, struct gn_err *err);
+
 /* Like gn_capacity_reserve(), but only for the limits that the guest kernel avoids, and without changing a
  * sysctl. The soft resource limits of the calling process are raised. */
 int gn_capacity_check_limits(const struct gn_topology *t, const struct gn_environment *environment,

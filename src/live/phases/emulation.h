@@ -37,6 +37,7 @@ enum gn_failure {
 	GN_FAILURE_CRASH,    /* a node's process died, hung, or did not end as its `expect` key requires */
 	GN_FAILURE_DISK,     /* the nodes ran out of disk space */
 	GN_FAILURE_MACHINE,  /* a machine of a distributed run was lost */
+	GN_FAILURE_MEMORY,   /* the guest kernel ran out of memory */
 	GN_FAILURES
 };
 

@@ -6,6 +6,7 @@
 
 #include "live/checks/checks.h"
 #include "live/collector/states.h"
+#include "live/environment/capacity.h"
 #include "live/faults/programs.h"
 #include "live/net/sysctls.h"
 #include "live/node/program/process.h"
@@ -177,6 +178,8 @@ static void report_environment(struct emulation *e)
 		gn_emulation_warn(e, why.text);
 	if (gn_node_dirs_check_space(e->o->dir, &e->o->environment, &why) < 0)
 		gn_emulation_fail(e, GN_FAILURE_DISK, why.text);
+	if (gn_capacity_check_guest_memory(&e->o->environment, &why) < 0)
+		gn_emulation_fail(e, GN_FAILURE_MEMORY, why.text);
 }
 
 /* Report a node that had to be killed, and thus did not take part until the end. The supervisor of a program

@@ -13,7 +13,7 @@
 #include "util/version.h"
 
 const char *const gn_failure_names[GN_FAILURES] = { "",	     "schedule", "support", "error",
-						    "crash", "disk",	 "machine" };
+						    "crash", "disk",	 "machine", "memory" };
 
 static void write_build_times(struct emulation *e)
 {

@@ -3,6 +3,7 @@
  * once its links exist, and the user's programs when the whole network is complete. */
 #include "live/node/program/process.h"
 #include "live/node/triggers.h"
+#include "live/environment/capacity.h"
 #include "live/phases/emulation.h"
 
 enum {
@@ -217,7 +218,8 @@ int gn_emulation_set_up(struct emulation *e, struct gn_err *err)
 		r = GN_FEATURES_TRY(o->features, on_ready, err);
 	if (r < 0)
 		GN_FEATURES_DO(o->features, explain_failure, err);
-	const int broken = GN_FEATURES_TRY(o->features, check_health, err);
+	const int broken = gn_capacity_check_guest_memory(&o->environment, err)
+				   ?: GN_FEATURES_TRY(o->features, check_health, err);
 
 	return broken ?: r;
 }

@@ -227,6 +227,16 @@ static uint64_t own_memory(const struct gn_topology *t)
 								   : 0);
 }
 
+static uint64_t memory_limits(const struct gn_topology *t)
+{
+	uint64_t sum = 0;
+
+	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++)
+		if (a->what == GN_ACTION_MEMORY && !a->entry)
+			sum += GN_MIN(a->value, UINT64_C(1) << 40) * a->n_targets;
+	return sum;
+}
+
 /* Count scheduled commands as a few programs, so that they and their TCP buffers have memory too. */
 static uint32_t programs_of(const struct gn_topology *t)
 {
@@ -300,6 +310,7 @@ static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 				    .nodes = g->run->topology->n_nodes,
 				    .programs = programs_of(g->run->topology),
 				    .own_memory = own_memory(g->run->topology),
+				    .limits = memory_limits(g->run->topology),
 				    .disk_dir =
 					    gn_needs_node_dirs(g->run->topology) ? g->run->dir.path : NULL,
 				    .uid = g->writer.uid,

@@ -167,10 +167,11 @@ static uint64_t free_space(const char *dir, const char **ret_why)
 #define PROGRAM_MIB UINT64_C(64)
 
 /* In virtual time, the memory also holds the nodes' files. Programs can see its size, so it depends on
- * nothing but the number of nodes and programs, and is too large rather than too small. */
+ * nothing but the nodes, not even on a capture, and is too large rather than too small. */
 static uint64_t virtual_time_mib(const struct gn_vm_options *o)
 {
-	return GN_MIN(1024 + o->nodes * UINT64_C(4) + o->programs * UINT64_C(384), UINT64_C(32768));
+	return GN_MIN(1024 + o->nodes * UINT64_C(4) + o->programs * UINT64_C(384) + o->limits / MIB,
+		      UINT64_C(32768));
 }
 
 /* Choose the guest's memory size, and the directory for the unlinked file that backs it. The file is
@@ -182,9 +183,9 @@ static int choose_memory(const struct gn_vm_options *o, uint64_t *ret_mib, const
 	uint64_t host = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
 	uint64_t min_bytes = 192 * MIB + o->nodes * MIB / 2 + o->own_memory;
 	uint64_t max_mib = host / MIB * 8 / 10;
-	uint64_t mib =
-		GN_MIN(256 + o->nodes * UINT64_C(2) + o->programs * PROGRAM_MIB + o->own_memory / MIB * 5 / 4,
-		       max_mib);
+	uint64_t mib = GN_MIN(256 + o->nodes * UINT64_C(2) + o->programs * PROGRAM_MIB +
+				      o->own_memory / MIB * 5 / 4 + o->limits / MIB,
+			      max_mib);
 
 	if (min_bytes / MIB > max_mib)
 		return gn_fail(err, -ENOMEM,

@@ -23,6 +23,7 @@ struct gn_vm_options {
 	uint32_t nodes;	      /* number of nodes, for sizing the guest's memory */
 	uint32_t programs;    /* number of user programs, for sizing the guest's memory */
 	uint64_t own_memory;  /* additional bytes of guest memory that the node processes need */
+	uint64_t limits;      /* the sum of the nodes' memory limits, in bytes; granted as far as possible */
 	const char *disk_dir; /* directory for the image of the guest's disk (disk.h), or NULL */
 	uid_t uid;	      /* unless 0, the owner of the host files that a guest of root creates */
 	gid_t gid;
