@@ -30,6 +30,7 @@ enum gn_rand_stream {
 	GN_RAND_MUTATION = 21, /* the search for a worst case; one per run */
 	GN_RAND_WORKLOAD = 22, /* the operation and key of a client's request; one per request */
 	GN_RAND_DISK = 23,     /* the errors of a disk, and the damage to its files */
+	GN_RAND_START = 24,    /* the delay of a program in virtual time; one per node and restart */
 };
 
 /* Initialize the generator for (@seed, @stream, @index). Different triples give unrelated sequences. */

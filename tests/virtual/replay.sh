@@ -22,6 +22,18 @@ has "so does compare" "$(gn compare first other 2>&1)" '^A  first.*virtual time'
 replays "the run" first
 has "a live result is refused" "$(gn sim quickstart -q -o sim && gn replay sim 2>&1)" 'did not run in virtual time'
 
+cat >equal.yaml <<'EOF'
+duration: 2s
+nodes: [{name: n, count: 9, command: echo started; exec sleep 9}, {name: lan, kind: switch}]
+links: [{between: [n, lan]}]
+schedule: [{at: 500ms, kill: n, for: 500ms}]
+EOF
+virtual equal equal.yaml
+same "equal programs: exit status" $? 0
+spread="SELECT (max(t_ns) - min(t_ns)) / 1000000 FROM output WHERE line = 'started' AND t_ns"
+within "their starts are spread (ms)" "$(sql equal/run.db "$spread < 5e8")" 20 55
+within "so are their restarts (ms)" "$(sql equal/run.db "$spread > 5e8")" 20 55
+
 # Faults of every kind, with both shapers.
 cat >faults.yaml <<'EOF'
 duration: 8s

@@ -19,11 +19,13 @@
 #include "live/node/shm.h"
 #include "live/node/triggers.h"
 #include "util/proc.h"
+#include "util/rand.h"
 
 #define RESTART_DELAY	    (100 * GN_MSEC) /* delay before restarting a program that has exited */
 #define RESTART_DELAY_MAX   (60 * GN_SEC)   /* as in Docker, a container's delay doubles up to this limit, */
 #define STABLE_TIME	    (10 * GN_SEC)   /* unless its program has run for this long */
 #define PAUSE_POLL_INTERVAL (5 * GN_MSEC)   /* interval for checking whether the node is still paused */
+#define VIRTUAL_START_MAX   (50 * GN_MSEC)
 
 /* ---- messages ---- */
 
@@ -122,12 +124,25 @@ static void on_start(struct gn_timer *timer)
 		gn_supervisor_report_start(s);
 }
 
+/* In virtual time, programs that start together would tick in lockstep, which splits the votes of Raft far
+ * more often than on real machines. */
+static void start_soon(struct gn_supervisor *s)
+{
+	struct gn_rand rand;
+
+	gn_rand_init(&rand, s->t->seed, GN_RAND_START,
+		     gn_rand_generation_index(s->job->node, s->job->generation));
+	gn_timer_set(&s->loop, &s->restart, gn_now() + gn_rand_below(&rand, VIRTUAL_START_MAX));
+}
+
 /* Start the program for the first time, unless it must wait for its dependencies. */
 static void begin(struct gn_supervisor *s)
 {
 	s->waiting = s->program->n_dependencies && !atomic_load(&s->own.slice->orders.released);
 	if (s->waiting)
 		gn_supervisor_publish(s);
+	else if (!s->stopping && s->common->setting.environment.has_virtual_time)
+		start_soon(s);
 	else if (!s->stopping)
 		on_start(&s->restart);
 }
