@@ -3,8 +3,8 @@
  * applies to a target if the planner accepts a sample entry, so its rules are not repeated here. */
 #pragma once
 
-#include "hunt/subject.h"
 #include "hunt/fault.h"
+#include "hunt/subject.h"
 #include "util/rand.h"
 
 enum { GN_ROLES = 2, GN_OPENINGS_MAX = 96 };

@@ -262,7 +262,7 @@ int gn_capacity_reserve(const struct gn_topology *t, const struct gn_environment
 	return 0;
 }
 
-/* The kernel's counters include the processes that a memory limit has killed, so only its log can tell. */
+/* The kernel's counter includes the kills by a node's memory limit. Only its log tells the two apart. */
 int gn_capacity_check_guest_memory(const struct gn_environment *environment, struct gn_err *err)
 {
 	enum { READ_ALL = 3, LOG_SIZE = 1 << 20 };
@@ -276,8 +276,7 @@ int gn_capacity_check_guest_memory(const struct gn_environment *environment, str
 		return 0;
 	sysinfo(&memory);
 	return gn_fail(err, -ENOMEM,
-		       "the guest kernel has used up its %" PRIu64
-		       " MiB of memory, and killed a process; set "
-		       "\"memory\" for the nodes that need more, which enlarges the guest",
+		       "the guest kernel has used up its %" PRIu64 " MiB of memory, and killed a process; "
+		       "set \"memory\" for the nodes that need more, which enlarges the guest",
 		       (uint64_t)memory.totalram * memory.mem_unit >> 20);
 }

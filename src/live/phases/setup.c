@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The setup of a live run on this machine: builds the network, and starts the nodes. A gossip process starts
  * once its links exist, and the user's programs when the whole network is complete. */
+#include "live/environment/capacity.h"
 #include "live/node/program/process.h"
 #include "live/node/triggers.h"
-#include "live/environment/capacity.h"
 #include "live/phases/emulation.h"
 
 enum {

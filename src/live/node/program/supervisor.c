@@ -25,7 +25,7 @@
 #define RESTART_DELAY_MAX   (60 * GN_SEC)   /* as in Docker, a container's delay doubles up to this limit, */
 #define STABLE_TIME	    (10 * GN_SEC)   /* unless its program has run for this long */
 #define PAUSE_POLL_INTERVAL (5 * GN_MSEC)   /* interval for checking whether the node is still paused */
-#define VIRTUAL_START_MAX   (50 * GN_MSEC)
+#define VIRTUAL_START_MAX   (50 * GN_MSEC)  /* longest delay of a start in virtual time */
 
 /* ---- messages ---- */
 
