@@ -145,12 +145,13 @@ int gn_vm_check_path(const char *absolute_path, struct gn_err *err)
  * reason to report if the directory is rejected. */
 static uint64_t free_space(const char *dir, const char **ret_why)
 {
-	GN_CLEANUP(gn_close_p) int fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/gossipnet-XXXXXX", dir);
+	GN_CLEANUP(gn_close_p) int fd = mkostemp(path, O_CLOEXEC); /* a container's root may lack O_TMPFILE */
 	long page = sysconf(_SC_PAGESIZE);
 	struct statvfs s;
 
 	*ret_why = "is not writable";
-	if (fd < 0 || ftruncate(fd, page) < 0 || fstatvfs(fd, &s) < 0)
+	if (fd < 0 || unlink(path) < 0 || ftruncate(fd, page) < 0 || fstatvfs(fd, &s) < 0)
 		return 0;
 	void *memory = mmap(NULL, (size_t)page, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_SHARED, fd, 0);
 
