@@ -9,15 +9,16 @@
 #   make lint        layering, formatting, static analysis and man pages
 #   make install     install below PREFIX (also DESTDIR, BINDIR, MANDIR); make uninstall reverts it
 #   make html        render the man pages into build/html
-#   make deb         build a Debian package
+#   make deb         build a Debian package; make deb-kernel adds one with the kernel for --virtual-time
 #   make plot        plot the newest result, or RUN=NAME; OUT=FILE names the image
 #   make study       run the example study, topo/loglog.study.yaml
-#   make kernel      build the optional kernel for --virtual-time, in about ten minutes
+#   make kernel      build the optional kernel for --virtual-time, in about ten minutes; LINUX=SOURCE
+#                    names a version, an archive or a source tree
 #   make fuzz, make bench, make accuracy, make check-sanitizers: see tests/README.md
 #
 #   CC=clang and SAN=address,undefined each build in a separate directory below build/.
 
-VERSION := 0.22.0
+VERSION := 0.23.0
 
 Q   := $(if $(V),,@)
 say  = $(if $(V),,@echo "  $(1)	$(2)")
@@ -51,7 +52,8 @@ plot: all
 		$(if $(OUT),-o $(OUT)); $(call restore_owner,build gossipnet)
 
 kernel: deps-kernel
-	$(Q)kernel/build
+	$(recursive)$(Q)trap : INT TERM HUP; $(call submake,all) && \
+		kernel/build "$$LINUX" "$$LINUX_SHA256"; $(call restore_owner,build gossipnet)
 
 help:
 	@sed -n '3,/^$$/s/^# \{0,3\}//p' Makefile

@@ -46,7 +46,8 @@ install:
 	$(call install_data,$(addprefix topo/compose/postgres/*.,yaml py go mod),$(PKGDATA)/topo/compose/postgres)
 	$(call install_data,topo/compose/redis/*.yaml,$(PKGDATA)/topo/compose/redis)
 	$(call install_data,netem/*.yaml,$(PKGDATA)/netem)
-	$(call install_data,kernel/*,$(PKGDATA)/kernel) && chmod +x $(DESTDIR)$(PKGDATA)/kernel/build
+	$(call install_data,kernel/*,$(PKGDATA)/kernel)
+	chmod +x $(addprefix $(DESTDIR)$(PKGDATA)/kernel/,build fetch prove)
 	$(call install_data,completions/topology.schema.json,$(PKGDATA))
 	find $(DESTDIR)$(PKGDATA)/topo -name '*.yaml' -exec sed -i '1s|/completions/|/|' {} +
 	$(call install_data,completions/gossipnet.bash,$(BASHDIR),gossipnet)
@@ -87,13 +88,16 @@ have-mandoc:
 
 # The package's maintainer is whoever builds it: DEBFULLNAME and DEBEMAIL, or else the git identity.
 DEB := build/deb/gossipnet-$(VERSION)
-deb: deps-deb
+deb-kernel: export DEB_BUILD_PROFILES += pkg.gossipnet.kernel
+deb-kernel: kernel
+deb deb-kernel: deps-deb
 	$(Q)rm -rf build/deb && mkdir -p $(DEB)
 	$(Q)tar -c --exclude=./build --exclude=./gossipnet --exclude='./results/*/*' --exclude=./.git . | \
 		tar -x -C $(DEB)
 	$(Q)trap : INT TERM HUP; debian/changelog-now $(VERSION) $(DEB) && \
 		(cd $(DEB) && dpkg-buildpackage -b -us -uc) >build/deb/log 2>&1 && \
-		mv build/deb/gossipnet_*.deb build/ && ls build/gossipnet_*.deb || \
+		(cd build/deb && for file in gossipnet_*.deb $(if $(filter deb-kernel,$@),gossipnet-kernel_*.deb); \
+			do mv $$file .. && echo build/$$file || exit; done) || \
 		{ tail build/deb/log && false; }; $(call restore_owner,build)
 
-.PHONY: install uninstall schema html have-mandoc deb
+.PHONY: install uninstall schema html have-mandoc deb deb-kernel

@@ -211,6 +211,16 @@ exec_as_user() {
 		env -u XDG_CACHE_HOME -u XDG_RUNTIME_DIR HOME="$home" \
 		GN="$program" PATH="$work/bin:$PATH" "${@:2}"
 }
+# without_kernels COMMAND...: run a command that does not see the machine's kernels for virtual time. If there
+# are any, this needs root.
+without_kernels() {
+	local directory hide=()
+	# shellcheck disable=SC2016
+	for directory in /var/cache/gossipnet /usr/lib/gossipnet; do
+		[ ! -d $directory ] || hide+=(unshare --mount sh -c 'mount -t tmpfs none "$0" && exec "$@"' "$directory")
+	done
+	"${hide[@]}" "$@"
+}
 sql() { sqlite3 -noheader "$1" "$2"; }
 # peek FILE QUERY: like sql, but read-only, for a database that the program is still writing.
 peek() { sqlite3 -noheader -readonly "$1" "$2" 2>/dev/null; }

@@ -152,8 +152,10 @@ static void examine_tools(int guest)
 	printf("\nTools\n");
 	print_finding("User-Mode Linux", guest, "features that this kernel lacks, and --kernel uml",
 		      "install the package user-mode-linux");
-	print_finding("virtual-time kernel", gn_virtual_kernel_find(&kernel, &why),
+	print_finding("virtual-time kernel", gn_virtual_kernel_find(NULL, &kernel, &why),
 		      "--virtual-time and replay", why.text);
+	if (kernel)
+		printf("  %-22s      %s\n", "", kernel);
 	for (size_t i = 0; i < GN_ARRAY_LEN(tools); i++) {
 		GN_CLEANUP(gn_free_p) char *install = gn_format("install the package %s", tools[i].package);
 

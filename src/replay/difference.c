@@ -116,7 +116,7 @@ static char *query_for(enum gn_db_table table, const char *name, gn_time until)
 	if (table == GN_TABLE_META)
 		return gn_strdup(
 			"SELECT * FROM meta WHERE key NOT GLOB 'packets_*' AND key NOT GLOB 'finding*'"
-			" AND key NOT IN ('build', 'version', 'kernel_build')");
+			" AND key NOT IN ('build', 'version', 'kernel', 'kernel_build')");
 	/* A capture changes which pages of shared libraries are resident. */
 	if (table == GN_TABLE_RESOURCE)
 		return gn_strdup("SELECT node, t_ns, sent_bytes, received_bytes FROM resource");

@@ -8,6 +8,7 @@
 #include "store/directory.h"
 #include "store/reader.h"
 #include "util/log.h"
+#include "util/printable.h"
 #include "util/version.h"
 
 /* A trace is large, so a run keeps only its digest, and a replay keeps it only after a difference. */
@@ -44,6 +45,27 @@ int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct g
 		gn_log(GN_LOG_WARNING, "another version of gossipnet has made %s, so the replay may differ",
 		       dir);
 	return 0;
+}
+
+/* Return the release of Linux on which the result in @dir ran, or NULL if the machine lacks that kernel. The
+ * caller frees it. */
+static char *original_release(const char *dir)
+{
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	GN_CLEANUP(gn_free_p) char *kernel = NULL;
+	char release[128];
+
+	if (gn_result_open(dir, &db, NULL) || !gn_run_meta(db, "kernel", release, sizeof(release)))
+		return NULL;
+	if (!gn_virtual_kernel_find(release, &kernel, NULL))
+		return gn_strdup(release);
+	gn_make_printable(release);
+	if (!gn_virtual_kernel_find(NULL, &kernel, NULL))
+		gn_log(GN_LOG_WARNING,
+		       "%s ran on Linux %s, but the replay uses %s and may differ; to get the same kernel, run "
+		       "\"make kernel LINUX=%s\"",
+		       dir, release, kernel, strchr(release, '+') ? "PATH-OF-ITS-SOURCE" : release);
+	return NULL;
 }
 
 /* A replay may well fail, as its original did. Return: 0 if it has a result to compare, or -Exxx. */
@@ -83,6 +105,8 @@ static int print_cause(const struct gn_live_options *first, FILE *out, struct gn
 	if (call)
 		fprintf(out, "two replays differ from each other too, beginning with this system call:\n%s",
 			call);
+	else if (!first->kernel_release)
+		fputs("two replays are equal to each other, but the original ran on another kernel\n", out);
 	else
 		fputs("two replays are equal to each other, so a program, a file or the machine has changed since "
 		      "the original\n",
@@ -124,10 +148,12 @@ static int print_stopped(const char *dir, gn_time t, FILE *out, struct gn_err *e
 int gn_replay(const char *original, struct gn_live_options o, FILE *out, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *trace = gn_format("%s/" TRACE, o.output);
+	GN_CLEANUP(gn_free_p) char *release = original_release(original);
 	GN_CLEANUP(gn_free_p) char *row = NULL;
 	const gn_time until = o.replay.stops ? o.replay.stop_at : GN_NEVER;
 
 	o.kernel = GN_VIRTUAL_KERNEL;
+	o.kernel_release = release;
 	o.trace = TRACE;
 	int r = execute(&o, err) ?: gn_first_different_row(original, o.output, until, &row, err);
 

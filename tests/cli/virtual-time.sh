@@ -30,10 +30,8 @@ has "a worker cannot use it" "$(gn worker --virtual-time 2>&1) $(gn worker --ker
 
 if [ "$(id -u)" = 0 ]; then
 	SUDO_UID=1000 SUDO_GID=1000 refused 'without sudo' -q
-	hide=(unshare -m sh -c 'mount -t tmpfs none /var/cache && exec "$@"' -)
 fi
-if [ ! -d /var/cache/gossipnet ] || { [ -v hide ] && "${hide[@]}" true 2>/dev/null; }; then
-	[ -d /var/cache/gossipnet ] || hide=()
-	has "without the kernel" "$("${hide[@]}" "$GN" run t.yaml --virtual-time 2>&1)" '"make kernel".*/kernel/build$'
+if without_kernels true 2>/dev/null; then
+	has "without the kernel" "$(without_kernels "$GN" run t.yaml --virtual-time 2>&1)" '"make kernel".*/kernel/build$'
 fi
 finish

@@ -3,8 +3,8 @@
 # A run in virtual time repeats exactly, and a replay that does not is reported with its cause.
 . "$(dirname "$0")/lib"
 
-gcc -O2 -pthread -mrdrnd -mrdseed -o leaks "$top/tests/virtual/leaks.c"
-gcc -O2 -pthread -mrdrnd -mrdseed -static -o static-leaks "$top/tests/virtual/leaks.c"
+gcc -O2 -pthread -mrdrnd -mrdseed -o leaks "$top/kernel/proof.c"
+gcc -O2 -pthread -mrdrnd -mrdseed -static -o static-leaks "$top/kernel/proof.c"
 pair './leaks; ./static-leaks; cksum /proc/self/mountinfo /proc/cmdline; sleep 9' >leaks.yaml
 virtual first leaks.yaml
 same "exit status" $? 0

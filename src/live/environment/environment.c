@@ -181,7 +181,7 @@ static int plan_virtual_time(const struct gn_topology *t, const char *shaper, st
 	*ret = GN_GUEST_ENVIRONMENT;
 	ret->has_virtual_time = true;
 	ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
-	return gn_virtual_kernel_find(&kernel, err);
+	return gn_virtual_kernel_find(NULL, &kernel, err);
 }
 
 int gn_environment_plan(const struct gn_topology *t, const char *kernel, const char *shaper,

@@ -305,6 +305,7 @@ static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 	char *trace = g->run->trace ? gn_format("%s/%s", g->run->dir.path, g->run->trace) : NULL;
 	struct gn_vm_options vo = { .argument = "guest",
 				    .has_virtual_time = g->run->environment.has_virtual_time,
+				    .release = g->run->kernel_release,
 				    .seed = g->run->topology->seed,
 				    .trace = trace,
 				    .nodes = g->run->topology->n_nodes,

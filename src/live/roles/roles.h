@@ -28,12 +28,12 @@ struct gn_run {
 	struct gn_result_options wanted;
 	struct gn_run_control *parent_control; /* or NULL */
 	struct gn_replay_options replay;
-	const char *trace;	  /* as in struct gn_live_options */
-	FILE *notify;		  /* stream that is notified when run.db exists, or NULL */
-	bool has_database;	  /* run.db exists */
-	char phase[24];		  /* last phase shown */
-	uint32_t failed_node;	  /* as in struct gn_outcome */
-	struct gn_err last_error; /* last error shown to the user */
+	const char *kernel_release, *trace; /* as in struct gn_live_options */
+	FILE *notify;			    /* stream that is notified when run.db exists, or NULL */
+	bool has_database;		    /* run.db exists */
+	char phase[24];			    /* last phase shown */
+	uint32_t failed_node;		    /* as in struct gn_outcome */
+	struct gn_err last_error;	    /* last error shown to the user */
 };
 
 /* Publish the status of the run to the progress line, the control socket and the log, and start or stop the

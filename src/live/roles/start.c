@@ -209,6 +209,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 			      .wanted = o->wanted,
 			      .parent_control = o->control,
 			      .replay = o->replay,
+			      .kernel_release = o->kernel_release,
 			      .trace = o->trace,
 			      .notify = o->notify,
 			      .agents = o->agents,

@@ -32,7 +32,8 @@ struct gn_live_options {
 	/* The agents of a distributed run, which have received the topology and its placement; or NULL. */
 	struct gn_dispatcher *agents;
 	struct gn_run_control *control;	 /* or NULL; a run in the guest kernel ignores it */
-	struct gn_replay_options replay; /* only in virtual time, like the next one */
+	struct gn_replay_options replay; /* only in virtual time, like the next two */
+	const char *kernel_release;	 /* as for gn_virtual_kernel_find() */
 	const char *trace; /* a file in the result directory that lists the system calls, or NULL */
 	/* With @agents: called with the result directory once it exists. May be NULL. */
 	void (*on_directory)(void *context, const char *path);

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/uml/virtual_kernel.h"
 
+#include <dirent.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 
 #include "store/cache.h"
 #include "util/data_files.h"
 
-#define FILE_NAME "kernel-" GN_KERNEL_ID
+#define FILE_NAME(release) "kernel-" release "-" GN_KERNEL_ID
 
 const char gn_virtual_kernel_id[] = GN_KERNEL_ID;
 
@@ -26,19 +29,46 @@ const char *gn_system_call_name(const char *function)
 	return prefix ? prefix + strlen("sys_") : function;
 }
 
-int gn_virtual_kernel_find(char **ret, struct gn_err *err)
+/* Return the path of the kernel in @dir that has this @release or, without one, is the newest; or NULL. */
+static char *find_in(const char *dir, const char *release)
+{
+	GN_CLEANUP(gn_free_p) char *wanted = release ? gn_format(FILE_NAME("%s"), release) : NULL;
+	DIR *d = dir ? opendir(dir) : NULL;
+	struct timespec newest = { 0 };
+	char *path = NULL;
+	struct stat st;
+
+	if (!d)
+		return NULL;
+	for (const struct dirent *e; (e = readdir(d));) {
+		if ((wanted ? strcmp(wanted, e->d_name) : fnmatch(FILE_NAME("*"), e->d_name, 0)) ||
+		    fstatat(dirfd(d), e->d_name, &st, 0) || faccessat(dirfd(d), e->d_name, X_OK, 0))
+			continue;
+		if (path && (st.st_mtim.tv_sec == newest.tv_sec ? st.st_mtim.tv_nsec < newest.tv_nsec
+								: st.st_mtim.tv_sec < newest.tv_sec))
+			continue;
+		newest = st.st_mtim;
+		free(path);
+		path = gn_format("%s/%s", dir, e->d_name);
+	}
+	closedir(d);
+	return path;
+}
+
+int gn_virtual_kernel_find(const char *release, char **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *own = gn_cache_dir();
-	const char *const dirs[] = { own, "/var/cache/gossipnet" };
+	/* The kernels that this user has built, those of root, and that of the package gossipnet-kernel. */
+	const char *const dirs[] = { own, "/var/cache/gossipnet", "/usr/lib/gossipnet" };
 
 #ifndef __x86_64__
 	return gn_fail(err, -ENOENT, "virtual time needs an x86-64 machine");
 #endif
 	for (size_t i = 0; i < GN_ARRAY_LEN(dirs); i++) {
-		GN_CLEANUP(gn_free_p) char *path = dirs[i] ? gn_format("%s/" FILE_NAME, dirs[i]) : NULL;
+		char *path = find_in(dirs[i], release);
 
-		if (path && access(path, X_OK) == 0) {
-			*ret = gn_steal_ptr(&path);
+		if (path) {
+			*ret = path;
 			return 0;
 		}
 	}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The guest kernel for virtual time, which kernel/build makes from the files beside it. Its name contains a
- * hash of those files, so that gossipnet never boots a kernel of another version. */
+/* The guest kernel for virtual time, which kernel/build makes from the files beside it. Its name contains the
+ * release of Linux and a hash of those files. gossipnet boots only a kernel that has the expected hash. */
 #pragma once
 
 #include "util/err.h"
@@ -22,8 +22,9 @@ bool gn_is_virtual_kernel(const char *kernel);
 /* Return the part of a kernel function's name, such as "sys_read", that names its system call. */
 const char *gn_system_call_name(const char *function);
 
-/* Find the kernel's executable. The caller frees *@ret. Return: 0, or -ENOENT with the remedy in @err. */
-int gn_virtual_kernel_find(char **ret, struct gn_err *err);
+/* Find the kernel's executable, for this @release of Linux or, if that is NULL, the one built last. The
+ * caller frees *@ret. Return: 0, or -ENOENT with the remedy in @err. */
+int gn_virtual_kernel_find(const char *release, char **ret, struct gn_err *err);
 
 /* Choose a CPU for a guest, which no other guest has if possible. *@ret_claim receives a descriptor that
  * reserves the CPU until it is closed, or -1. Return: the number of the CPU. */

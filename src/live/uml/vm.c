@@ -265,7 +265,8 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 	GN_CLEANUP(gn_close_p) int file = -1;
 	const char *dir = NULL;
 	uint64_t mib = 0;
-	int r = o->has_virtual_time ? gn_virtual_kernel_find(&kernel, err) : find_kernel(&kernel, err);
+	int r = o->has_virtual_time ? gn_virtual_kernel_find(o->release, &kernel, err)
+				    : find_kernel(&kernel, err);
 
 	r = r < 0 ? r : program_path(o->program, &init, err);
 	r = r < 0 ? r : choose_memory(o, &mib, &dir, err);

@@ -28,6 +28,7 @@ struct gn_vm_options {
 	uid_t uid;	      /* unless 0, the owner of the host files that a guest of root creates */
 	gid_t gid;
 	bool has_virtual_time; /* boot the kernel of virtual_kernel.h, which has no disk */
+	const char *release;   /* of that kernel, as for gn_virtual_kernel_find() */
 	uint64_t seed;	       /* of all randomness in that kernel */
 	const char *trace;     /* a new file in which that kernel lists the system calls, or NULL */
 	bool plain;	       /* for tests: behave as if namespaces were not permitted */

@@ -62,6 +62,7 @@ int main(void)
 	printf("varies getrandom %lu\nvaries stack %p\n", random, (void *)&now);
 	printf("varies time %ld.%09ld\n", now.tv_sec, now.tv_nsec);
 	printf("files %lu %ld %lu\n", fs.f_bfree, dir.st_mtim.tv_nsec, dir.st_nlink);
+	printf("memory %ld\n", sysconf(_SC_PHYS_PAGES));
 	for (int i = 0; i < THREADS; i++)
 		pthread_create(&threads[i], NULL, step, letters + i);
 	for (int i = 0; i < THREADS; i++)
