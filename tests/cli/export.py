@@ -96,6 +96,13 @@ def without_empty(rows):
     return sorted(([None if v == b"" else v for v in row] for row in rows), key=repr)
 
 
+def rows_as_in_csv(db, table):
+    """CSV has no types, so in an untyped column the digits of an integer read as that integer."""
+    untyped = [kind == "" for _, kind in columns(db, table)]
+    is_integer = lambda v: isinstance(v, bytes) and v.isdigit() and b"%d" % int(v) == v
+    return [[int(v) if u and is_integer(v) else v for v, u in zip(row, untyped)] for row in rows_of(db, table)]
+
+
 def would_be_formula(field):
     if not field or field[0] not in "=+-@\t\r":
         return False
@@ -265,7 +272,7 @@ def studies():
             if not os.path.isdir(path):
                 continue
             said, db = run("export", path, "-o", f"old-{what}"), sqlite3.connect(f"file:{path}/{name}.db?immutable=1", uri=True)
-            same = all(without_empty(read_csv(f"old-{what}/{t}.csv", db, t)[0]) == without_empty(rows_of(db, t)) for t in tables(db))
+            same = all(without_empty(read_csv(f"old-{what}/{t}.csv", db, t)[0]) == without_empty(rows_as_in_csv(db, t)) for t in tables(db))
             check(f"released {version}: {what}", said.returncode == 0 and same, said)
 
 
