@@ -61,6 +61,9 @@ static const struct kind {
 		"use \"sync -f\" in the other nodes, or repeat the run", .hides = "all" },
 	[GN_GAP_VIRTUAL_TIME] = { "virtual time", "lacks the time of computation and disks, which virtual time omits",
 		"check it without --virtual-time", .hides = "latency" },
+	[GN_GAP_REPLACED_FILE] = { "replaced file",
+		"was replaced or deleted on the machine, which takes it away from the nodes",
+		"change it in place, or repeat the run", .hides = "all", .causes = "all" },
 };
 /* clang-format on */
 

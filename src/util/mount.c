@@ -75,6 +75,8 @@ static int mirror_entry(int from, int to, const char *name)
 	GN_CLEANUP(gn_close_p)
 	int tree = open_tree(from, name, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
 
+	if (tree < 0 && errno == ENOENT) /* it has just been deleted */
+		return 0;
 	if (tree < 0 || fstat(tree, &st) < 0 ||
 	    (S_ISDIR(st.st_mode) ? mkdirat(to, name, 0755) : mknodat(to, name, S_IFREG | 0644, 0)) < 0)
 		return -errno;
@@ -89,13 +91,23 @@ int gn_mount_mirror(const char *dir)
 		return -errno;
 	GN_CLEANUP(gn_close_p)
 	int to = mount("tmpfs", dir, "tmpfs", MS_NODEV, "mode=755") < 0 ? -1 : open(dir, O_PATH | O_CLOEXEC);
-	int r = to < 0 ? -errno : 0;
+	struct stat st;
+	int r = to < 0 || fstat(dirfd(from), &st) < 0 || chmod(dir, st.st_mode) < 0 ? -errno : 0;
 
+	if (r == 0 && chown(dir, st.st_uid, st.st_gid) < 0)
+		errno = 0; /* the user namespace may map no other user */
 	for (const struct dirent *e; r == 0 && (e = readdir(from));)
 		if (strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
 			r = mirror_entry(dirfd(from), to, e->d_name);
 	closedir(from);
 	return r;
+}
+
+char *gn_real_parent(const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *parent = gn_format("%.*s", (int)(basename(path) - path), path);
+
+	return realpath(parent, NULL);
 }
 
 static int open_in_root(int root, const char *path, int flags, unsigned resolve)

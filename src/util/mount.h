@@ -7,6 +7,8 @@
 
 #include "util/compat.h"
 
+#define GN_HOSTFS_MAGIC 0xc0ffee /* the type of the machine's files in the guest kernel, for statfs(2) */
+
 /* Clone the file or directory @path as a detached bind mount. Return: its descriptor or -errno. */
 int gn_mount_clone(const char *path);
 
@@ -32,6 +34,9 @@ int gn_mount_read_only(int dir, const char *path);
  * Return: 0 or -errno.
  */
 int gn_mount_mirror(const char *dir);
+
+/* Return the real path of the directory that has the entry @path, or NULL. The caller frees it. */
+char *gn_real_parent(const char *path);
 
 /* Open @path as if the directory @root were the root. Return: a descriptor or -errno. */
 int gn_root_open(int root, const char *path, int flags);

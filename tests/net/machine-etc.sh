@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Tests nodes on machines whose /etc has links into /run, dangling links, missing files or a resolver daemon.
+# Tests nodes on machines whose /etc has links into /run, dangling links, missing files or a resolver daemon,
+# and whose files are replaced during a run.
 . "$(dirname "$0")/../lib.sh"
 need_root
 if [ -z "${GN_OWN_MOUNTS-}" ]; then
@@ -84,12 +85,85 @@ for who in root user; do
 	mv hosts /etc/hosts
 done
 
+# ---- the machine replaces its files ----
+
+mount -t tmpfs -o mode=755 none /mnt || exit 1
+names=(/etc/{host.conf,hostname,hosts,machine-id,nsswitch.conf,resolv.conf})
+others=(/etc/{absolute,app/conf,app/relative})
+replace() {
+	local file
+	for file; do echo "# replaced" >"$file.new" && mv "$file.new" "$file"; done
+}
+cat >look <<LOOK
+echo waiting
+until [ -e $work/replaced ]; do sleep 0.05; done
+grep -l replaced ${names[*]} "\$@"
+getent hosts b >/dev/null && echo resolves
+LOOK
+cat >replaced.yaml <<Y
+duration: 5m
+networks: [default]
+nodes:
+  - name: a
+    command: sh look ${others[*]}; echo end; exec sleep 999
+    files: {/etc/app/conf: own, /mnt/conf: own, /mnt/kept: own}
+    writable: [/mnt/state]
+  - {name: b}
+  - {name: w, writable: [/etc], command: exec sleep 999}
+Y
+replaced="SELECT subject FROM gap WHERE kind = 'replaced file' ORDER BY 1"
+# keeps NAME COMMAND...: COMMAND runs gossipnet.
+keeps() {
+	local as=("${@:2}" "$work/bin/gossipnet") out=results/$1 run command
+	rm -f replaced "${names[@]}" "${others[@]}" /run/resolve/{stub,settings}
+	touch "${names[@]}" /etc/app/conf /mnt/{conf,kept,state} /run/resolve/{stub,settings}
+	ln -sf ../run/resolve/stub /etc/resolv.conf
+	ln -s /run/resolve/settings /etc/absolute
+	ln -s ../../run/resolve/settings /etc/app/relative
+	"${as[@]}" run -q --no-report --trust --kernel host replaced.yaml -o "$out" 2>"$1.log" &
+	run=$!
+	await grep -qs waiting "$out/nodes/a/output"
+	"${as[@]}" exec "$out" b -- sh "$work/look" >"$1.exec" &
+	command=$!
+	await grep -qs waiting "$1.exec"
+	replace /run/resolve/{stub,settings} "${names[@]}" "${others[@]}" /mnt/{conf,state}
+	touch replaced
+	wait $command
+	await grep -qs end "$out/nodes/a/output"
+	kill $run && wait $run
+	same "$1: a program keeps its files" \
+		"$(grep -oE '/etc/.*|resolves' "$out/nodes/a/output" | xargs)" resolves
+	same "$1: so does exec" "$(xargs <"$1.exec")" "waiting resolves"
+	same "$1: the mounts elsewhere, and in a writable /etc, are gaps" \
+		"$(sql "$out/run.db" "$replaced" | xargs)" "${names[*]} /mnt/conf /mnt/state"
+}
+keeps overlay env
+keeps user-overlay setpriv --reuid 65534 --regid 65534 --clear-groups \
+	env -u XDG_CACHE_HOME HOME="$work/home-0"
+# With a mount below /etc, such as those of as_user, a mirror takes the place of the overlay.
+keeps user-mirror exec_as_user 0
+mkdir /etc/mounted && mount -t tmpfs none /etc/mounted && echo shown >/etc/mounted/file
+keeps mirror env
+mkdir -m 700 /etc/private && echo secret | tee /etc/private/key >/etc/private/conf
+cat >mounted.yaml <<'Y'
+until: done
+network: {}
+nodes: [{name: a, files: {/etc/private/conf: own}, command: exec sleep 999}]
+schedule: [{node: a, run: cat /etc/mounted/file /etc/private/key 2>&-; true}]
+Y
+who=root run mounted mounted.yaml
+same "a mirror keeps mounts and permissions" "$(output mounted 1)" shown
+umount /etc/mounted
+
 # Here, exec sees the machine's /run.
 echo "{name: etc-$$, nodes: [{name: a}, {name: b}], links: [{between: [a, b]}], duration: 10m}" >exec.yaml
 "$GN" run -q --no-report --kernel host exec.yaml -o results/exec 2>/dev/null &
 wait_for_start $!
 same "exec reaches neither nscd nor a resolver daemon" \
 	"$(gn exec "etc-$$" a -- sh -c 'ls /run/nscd; grep ^hosts /etc/nsswitch.conf')" "hosts: files dns"
+has "a new file in its /etc is refused, and not lost" "$(gn exec "etc-$$" a -- touch /etc/new 2>&1)" Read-only
+gn exec "etc-$$" a -- touch /etc/app/new
+check "it can write to the machine's subdirectories" test -e /etc/app/new
 kill $! && wait $!
 umount /etc
 finish

@@ -45,6 +45,7 @@ RULES = {
     "Names": [("host name|/etc/hostname", "[a-z-]+", ""),
               ("/etc/machine-id", "[0-9a-f]{32}", ""),
               ("/etc/resolv.conf", "nameserver 127.0.0.11 .*", "")],
+    "Replaced files": [("type /etc", "794c7630|1021994", "")],  # overlayfs or tmpfs
     "Network": [("entries /sys/class/net", r"\. \.\. eth0 .*", ""),
                 ("first unprivileged port", "0", "")],
     "Clock and disk faults": [("Seccomp:", "2", "prepared"),

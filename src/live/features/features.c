@@ -10,6 +10,7 @@
 	X(disk)		\
 	X(intercept)	/* what clock and disk faults share */ \
 	X(containers)	/* after the disks and the settings, which containers mount */ \
+	X(mount_points)	\
 	X(clients)	\
 	X(capture)	/* after the preparation of the clients, which a capture omits */ \
 	X(virtual_time)	/* directly after the capture, whose start it isolates */ \

@@ -46,7 +46,7 @@ int gn_enter(const struct gn_enter *e, struct gn_err *err)
 {
 	const int r = gn_enter_namespaces(e, err);
 
-	return r < 0 ? r : gn_hosts_mount(e->hosts, e->node, err);
+	return r < 0 ? r : gn_hosts_mount(e->hosts, e->node, GN_ETC_MIRROR, err);
 }
 
 /* Network tools such as tc and tcpdump are in directories that an ordinary user's PATH lacks. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "live/node/name_files.h"
 #include "util/mount.h"
 #include "util/privileges.h"
 #include "util/save.h"
@@ -264,15 +265,15 @@ int gn_program_files_prepare(const struct gn_topology *t, uint32_t node, const c
 int gn_program_files_mount(const struct gn_program *program, struct gn_program_files *files,
 			   struct gn_err *err)
 {
-	int r = files->passwd < 0 ? 0 : gn_mount_attach(files->passwd, "/etc/passwd");
+	int r = files->passwd < 0 ? 0 : gn_mount_over_file(files->passwd, "/etc/passwd");
 
 	if (r == 0 && files->group >= 0)
-		r = gn_mount_attach(files->group, "/etc/group");
+		r = gn_mount_over_file(files->group, "/etc/group");
 	if (r < 0)
 		return gn_fail(err, r, "cannot mount the node's /etc/passwd and /etc/group: %s",
 			       strerror(-r));
 	for (uint32_t i = 0; r == 0 && i < program->n_files; i++) {
-		r = files->trees[i] < 0 ? 0 : gn_mount_attach(files->trees[i], program->files[i].name);
+		r = files->trees[i] < 0 ? 0 : gn_mount_over_file(files->trees[i], program->files[i].name);
 		if (r < 0)
 			gn_fail(err, r, "cannot mount the file %s in the node: %s", program->files[i].name,
 				strerror(-r));

@@ -188,7 +188,7 @@ static int mount_linked_files(const struct gn_program_user *u, struct gn_err *er
 		if (!is_readable)
 			continue;
 		GN_CLEANUP(gn_close_p) int tree = gn_mount_clone(link);
-		const int r = tree < 0 ? tree : gn_mount_attach(tree, link);
+		const int r = gn_mount_over_file(tree, link);
 
 		if (r < 0)
 			return gn_fail(err, r, "cannot mount the target of the link %s in the node: %s", link,
@@ -209,6 +209,24 @@ bool gn_leads_to_mount(const struct gn_program *program, const char *path)
 			return true;
 	return gn_is_below(program->directory, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) ||
 	       gn_is_below(GN_INTERCEPT_DIR, path) || (program->disk && !strcmp(path, GN_PROGRAM_HOME));
+}
+
+bool gn_may_write_etc(const struct gn_program *program)
+{
+	char real[PATH_MAX];
+
+	for (gn_strv writable = program->writable; *writable; writable++)
+		if (realpath(*writable, real) && !strcmp(real, "/etc"))
+			return true;
+	return false;
+}
+
+bool gn_is_exposed_mount_point(const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *dir = gn_real_parent(path);
+	const char *rest;
+
+	return dir && !gn_is_below(dir, "/etc") && !private_dir_of(path, &rest);
 }
 
 /* If the topology file is directly in a directory like /tmp, commands keep their private /tmp and see the
@@ -414,10 +432,13 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 	GN_CLEANUP(gn_close_p) int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	flock(lock, LOCK_EX); /* a fault on files may enter the node while its supervisor does */
-	int r = clone_all(t, node, dir, u, &mounts, err);
+	const bool writes_etc = gn_may_write_etc(program); /* the clone of /etc then needs the node's files */
+	int r = writes_etc ? gn_hosts_mount(hosts, t->nodes[node].name, GN_ETC_UNCOVERED, err) : 0;
 
-	if (r == 0 && program->n_files) /* an overlay for one of the files may have covered /etc */
-		r = gn_hosts_mount(hosts, t->nodes[node].name, err);
+	if (r == 0)
+		r = clone_all(t, node, dir, u, &mounts, err);
+	if (r == 0 && !writes_etc)
+		r = gn_hosts_mount(hosts, t->nodes[node].name, GN_ETC_OVERLAY, err);
 	if (r == 0)
 		r = mount_linked_files(u, err);
 	if (r == 0)

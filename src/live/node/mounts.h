@@ -25,6 +25,13 @@ const char *gn_disk_dir(size_t i, const char **ret_at);
  * detach that mount from the node's commands, which outlive the program. */
 bool gn_leads_to_mount(const struct gn_program *program, const char *path);
 
+/* Return whether /etc itself is among the `writable` paths of @program. */
+bool gn_may_write_etc(const struct gn_program *program);
+
+/* Return whether the entry @path of `files` is mounted on the machine's own file, outside the cover of /etc.
+ */
+bool gn_is_exposed_mount_point(const char *path);
+
 /* Return the working directory of a node's program and commands, as a path inside the node. */
 const char *gn_node_work_dir(const struct gn_topology *t, uint32_t node);
 
@@ -36,7 +43,7 @@ bool gn_program_may_have_stored(const struct gn_topology *t, uint32_t node, cons
 void gn_node_mounts_find_links(void);
 
 /**
- * gn_node_mounts_setup() - set up the file system of a node. Call it as root, after gn_enter().
+ * gn_node_mounts_setup() - set up the file system of a node. Call it as root, after gn_enter_namespaces().
  * @dir: absolute path of the node's directory in the result directory; created here.
  * @hosts: descriptor of the generated /etc/hosts, as for gn_enter().
  * @ret: receives a writable descriptor of @dir.

@@ -2,9 +2,12 @@
 #include "live/node/name_files.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <mntent.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 
 #include "live/net/services/nameserver.h"
 #include "topo/hosts.h"
@@ -139,69 +142,103 @@ static void write_nsswitch(const void *path, FILE *f)
 			fputs(line, f);
 }
 
-/* Mount a file with the contents @text over @path, if that exists. The mount covers a symbolic link itself,
- * whose target may be missing or hidden. A memfd cannot be mounted, so the file is in the tmpfs on /sys. */
-static int mount_over(const char *path, const char *text, struct gn_err *err)
+/* ---- /etc ---- */
+
+const char *const gn_name_file_paths[] = {
+	"/etc/hostname",      "/etc/machine-id", "/etc/hosts", "/etc/resolv.conf",
+	"/etc/nsswitch.conf", "/etc/host.conf",	 NULL
+};
+
+static bool is_etc_covered; /* in the mount namespace of this process */
+
+/* Create the node's version of @path in the tmpfs on /sys, because a memfd cannot be mounted. */
+static int write_own(const char *path, const char *text, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *own = gn_format("/sys/%s", basename(path));
-
-	if (lstat(path, &(struct stat){ 0 }) < 0)
-		return 0;
 	GN_CLEANUP(gn_close_p) int fd = open(own, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	int r = fd < 0 || fchmod(fd, 0644) < 0 ? -errno : gn_write_all(fd, text, strlen(text));
-	GN_CLEANUP(gn_close_p) int tree = r < 0 ? r : gn_mount_clone(own);
+	const int r = fd < 0 || fchmod(fd, 0644) < 0 ? -errno : gn_write_all(fd, text, strlen(text));
 
-	r = tree < 0 ? tree : gn_mount_attach(tree, path);
-	return r < 0 ? gn_fail(err, r, "cannot mount the node's %s: %s", path, strerror(-r)) : 0;
+	return r < 0 ? gn_fail(err, r, "cannot create the node's %s: %s", path, strerror(-r)) : 0;
 }
 
-/* Create the mount point @path in /etc if the machine lacks that file, without changing the machine. */
-static int add_mount_point(const char *path, struct gn_err *err)
+/* Return the path of the node's version of @path, or NULL if it has none. The caller frees it. */
+static char *find_own(const char *path)
 {
-	if (lstat(path, &(struct stat){ 0 }) == 0)
+	GN_CLEANUP(gn_free_p) char *own = gn_format("/sys%s", path + strlen("/etc"));
+
+	return access(own, F_OK) ? NULL : gn_steal_ptr(&own);
+}
+
+/* An overlay would hide the mounts below /etc, and on a remote file system, a replaced file would be stale.
+ */
+static bool overlay_etc(long type)
+{
+	enum { FUSE_MAGIC = 0x65735546 }; /* the headers of Linux 5.12 lack it */
+	FILE *mounts = setmntent("/proc/self/mounts", "re");
+	bool fits = mounts && type != FUSE_MAGIC && type != NFS_SUPER_MAGIC && type != V9FS_MAGIC;
+
+	for (const struct mntent *m; fits && (m = getmntent(mounts));) {
+		GN_CLEANUP(gn_free_p) char *own = NULL;
+
+		fits = !gn_is_below(m->mnt_dir, "/etc") || (own = find_own(m->mnt_dir));
+	}
+	if (mounts)
+		endmntent(mounts);
+	return fits && mount("overlay", "/etc", "overlay", MS_RDONLY | MS_NODEV, "lowerdir=/sys:/etc") == 0;
+}
+
+int gn_mount_over_file(int tree, const char *path)
+{
+	GN_CLEANUP(gn_free_p) char *dir = is_etc_covered ? gn_real_parent(path) : NULL;
+	const bool is_exposed = dir && gn_is_below(dir, "/etc") &&
+				gn_mount_id(AT_FDCWD, dir) != gn_mount_id(AT_FDCWD, "/etc");
+	const int r = tree < 0 ? tree : is_exposed ? gn_mount_mirror(dir) : 0;
+
+	/* On top of a mirror's bind mount, the mount point would still be the machine's file. */
+	umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
+	return r ?: gn_mount_attach(tree, path);
+}
+
+/* Put the files of /sys into /etc. A mount covers a symbolic link itself, whose target may be missing. */
+static int install_own(enum gn_etc_cover cover, bool needs_mount_points, struct gn_err *err)
+{
+	struct statfs fs = { 0 };
+
+	if (statfs("/etc", &fs) == 0 && fs.f_type == GN_HOSTFS_MAGIC) /* the guest does not notice a rename */
+		cover = GN_ETC_UNCOVERED;
+	is_etc_covered = cover != GN_ETC_UNCOVERED || needs_mount_points;
+	if (cover == GN_ETC_OVERLAY && overlay_etc((long)fs.f_type))
 		return 0;
-	const int r = gn_mount_mirror("/etc") ?: mknod(path, S_IFREG | 0644, 0) < 0 ? -errno : 0;
+	int r = is_etc_covered ? gn_mount_mirror("/etc") : 0;
 
-	return r < 0 ? gn_fail(err, r, "cannot create the node's %s, which this machine lacks: %s", path,
-			       strerror(-r))
-		     : 0;
+	for (gn_strv path = gn_name_file_paths; r == 0 && *path; path++) {
+		GN_CLEANUP(gn_free_p) char *own = find_own(*path);
+		GN_CLEANUP(gn_close_p) int tree = own ? gn_mount_clone(own) : -1;
+
+		if (own && is_etc_covered)
+			mknod(*path, S_IFREG | 0644, 0);
+		r = own ? gn_mount_over_file(tree, *path) : 0;
+	}
+	/* A new file would be lost without notice. */
+	if (r == 0 && cover == GN_ETC_MIRROR &&
+	    mount(NULL, "/etc", NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NODEV, NULL) < 0)
+		r = -errno;
+	return r < 0 ? gn_fail(err, r, "cannot mount the node's files in /etc: %s", strerror(-r)) : 0;
 }
 
-/* Most machines have the setting already, and then the node saves a mount. */
-static bool machine_has_multi(void)
-{
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen("/etc/host.conf", "re");
-	char line[256];
-
-	while (f && fgets(line, sizeof(line), f))
-		if (!strcmp(line, "multi on\n"))
-			return true;
-	return false;
-}
-
-/* The machine's name servers and resolver daemons are outside the emulated network. */
-static int mount_resolver_files(const struct gn_name_files *f, struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *nsswitch = gn_write_to_string(write_nsswitch, "/etc/nsswitch.conf");
-	int r = add_mount_point("/etc/hosts", err);
-
-	mount("tmpfs", "/run/nscd", "tmpfs", MS_RDONLY, NULL); /* hide the name service cache, if any */
-	if (r == 0 && f->has_server) /* without the file, a resolver queries 127.0.0.1 */
-		r = add_mount_point("/etc/resolv.conf", err);
-	if (r == 0)
-		r = mount_over("/etc/hosts", f->hosts, err);
-	if (r == 0)
-		r = mount_over("/etc/resolv.conf", f->resolv_conf, err);
-	if (r == 0)
-		r = mount_over("/etc/nsswitch.conf", nsswitch, err);
-	return r < 0 || machine_has_multi() ? r : mount_over("/etc/host.conf", f->host_conf, err);
-}
-
-int gn_hosts_mount(int hosts, const char *node, struct gn_err *err)
+int gn_hosts_mount(int hosts, const char *node, enum gn_etc_cover cover, struct gn_err *err)
 {
 	GN_CLEANUP(gn_name_files_done) struct gn_name_files f;
 	GN_CLEANUP(gn_free_p) char *machine_id = gn_format("%.32s\n", gn_sha256_of(node, strlen(node)).text);
+	GN_CLEANUP(gn_free_p) char *nsswitch = gn_write_to_string(write_nsswitch, "/etc/nsswitch.conf");
 	int r = gn_name_files_read(hosts, node, &f, err);
+	/* In the order of gn_name_file_paths. Without resolv.conf, a resolver queries 127.0.0.1. */
+	const struct {
+		const char *text;
+		bool is_required; /* even if the machine lacks the file */
+	} files[] = { { f.hostname, false },	       { machine_id, false }, { f.hosts, true },
+		      { f.resolv_conf, f.has_server }, { nsswitch, false },   { f.host_conf, false } };
+	bool needs_mount_points = false;
 
 	if (r < 0)
 		return r;
@@ -209,11 +246,16 @@ int gn_hosts_mount(int hosts, const char *node, struct gn_err *err)
 		return gn_fail(err, -errno, "cannot set the host name to %s: %m", f.host_name);
 	if (mount("tmpfs", "/sys", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=755") < 0)
 		return gn_fail(err, -errno, "cannot mount a tmpfs for the node's files in /etc: %m");
-	r = mount_over("/etc/hostname", f.hostname, err);
-	if (r == 0)
-		r = mount_over("/etc/machine-id", machine_id, err);
-	if (r == 0 && hosts >= 0)
-		r = mount_resolver_files(&f, err);
+	if (hosts >= 0) /* hide the machine's name service cache, if any */
+		mount("tmpfs", "/run/nscd", "tmpfs", MS_RDONLY, NULL);
+	for (size_t i = 0; r == 0 && i < (hosts < 0 ? 2 : GN_ARRAY_LEN(files)); i++) {
+		const bool exists = lstat(gn_name_file_paths[i], &(struct stat){ 0 }) == 0;
+
+		needs_mount_points |= !exists && files[i].is_required;
+		if (exists || files[i].is_required)
+			r = write_own(gn_name_file_paths[i], files[i].text, err);
+	}
+	r = r ?: install_own(cover, needs_mount_points, err);
 	umount2("/sys", MNT_DETACH);
 	return r;
 }

@@ -24,5 +24,22 @@ void gn_name_files_done(struct gn_name_files *f);
 /* Set the host and domain names in the caller's UTS namespace. Return: 0 or -errno. */
 int gn_name_files_set_host(const struct gn_name_files *f);
 
-/* Set the host name of @node and mount its files. gn_enter() does so; repeat it after covering /etc. */
-int gn_hosts_mount(int hosts, const char *node, struct gn_err *err);
+/* The files that gn_hosts_mount() may replace. NULL ends the list. */
+extern const char *const gn_name_file_paths[];
+
+/*
+ * If the machine renames or deletes a file, Linux detaches the mounts on that file in all other namespaces.
+ * A node's mounts in /etc therefore need mount points of their own, which a cover of that directory provides.
+ */
+enum gn_etc_cover {
+	GN_ETC_UNCOVERED, /* /etc stays writable */
+	GN_ETC_MIRROR,	  /* its existing files and its subdirectories stay writable */
+	GN_ETC_OVERLAY,	  /* read-only and much faster; a mirror takes its place where it cannot work */
+};
+
+/* Set the host name of @node, cover /etc, and mount the node's files there. */
+int gn_hosts_mount(int hosts, const char *node, enum gn_etc_cover cover, struct gn_err *err);
+
+/* Attach the detached mount @tree at the file @path, after gn_hosts_mount(). Below a covered /etc, the mount
+ * survives the replacement of the machine's file. Return: 0 or -errno, which is @tree if that is negative. */
+int gn_mount_over_file(int tree, const char *path);

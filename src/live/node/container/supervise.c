@@ -64,7 +64,7 @@ int gn_container_enter(const struct gn_topology *t, uint32_t node, const struct 
 
 	gn_settings_raise_limits(gn_container_of(t, node));
 	if (r >= 0)
-		r = gn_enter(e, err);
+		r = gn_enter_namespaces(e, err);
 	if (r == 0)
 		r = gn_name_files_read(e->hosts, e->node, &own.names, err);
 	if (r == 0)
@@ -72,7 +72,7 @@ int gn_container_enter(const struct gn_topology *t, uint32_t node, const struct 
 	if (r == 0 && (*ret_dir = gn_mount_clone(dir)) < 0)
 		r = gn_fail(err, *ret_dir, "cannot open the node's directory: %s", strerror(-*ret_dir));
 	if (r == 0)
-		r = restrict_view(err);
+		r = gn_hosts_mount(e->hosts, e->node, GN_ETC_OVERLAY, err) ?: restrict_view(err);
 	if (r == 0)
 		r = visit_stage(err);
 	umask(0); /* every user of the container may connect to the socket */

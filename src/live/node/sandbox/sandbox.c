@@ -44,7 +44,7 @@ int gn_sandbox_enter(const struct gn_topology *t, uint32_t node, const struct gn
 	}
 	const uint32_t runner = t->nodes[node].program ? gn_runner_of(t, node) : t->gossip.n_runners + node;
 	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/nodes/%s", result, e->node);
-	int r = gn_enter(e, err);
+	int r = gn_enter_namespaces(e, err);
 
 	if (r == 0)
 		r = gn_program_user(gn_exec_settings(t, node), runner, ret_user, err);
