@@ -104,6 +104,25 @@ printed=$(unshare -m sh -c 'mount -t tmpfs -o size=24m none small; "$0" run full
 has "the machine's full disk fails the run" "$printed" 'this machine cannot store the disk of n .*No space left'
 same "and no program is blamed" "$(grep -E 'crashed|terminated' <<<"$printed")" ""
 
+# ---- a container's /dev, in which no loop device appears ----
+
+mkdir dev
+cat >copied.yaml <<'Y'
+until: done
+network: {}
+nodes: [{name: n, disk: ext4, command: exec sleep 999}]
+schedule:
+  - {node: n, run: 'echo old >/tmp/a; sync /tmp/a; echo new 1<>/tmp/a'}
+  - {power-off: n, for: 10ms}
+  - {sleep: 20ms}
+  - {node: n, run: cat /tmp/a}
+Y
+unshare -m sh -ec 'mount -t tmpfs -o mode=755 none dev; mkdir dev/net dev/shm
+	cp -a /dev/null /dev/urandom /dev/fuse /dev/loop-control dev; cp -a /dev/net/tun dev/net
+	mount -n --move dev /dev
+	"$0" run -q --kernel host copied.yaml --no-report -o copied' "$GN"
+same "a real disk needs no loop device in /dev" "$(output copied 2)" old
+
 # ---- killed while a sync waits ----
 
 echo "{name: disk-$$, duration: 5m, network: {}, nodes: [{name: n, disk: ext4, command: exec sleep 999}]}" >manual.yaml
@@ -114,8 +133,9 @@ gn exec manual n -- sh -c 'echo old >/tmp/a; sync /tmp/a; echo new 1<>/tmp/a'
 check "a power loss by hand needs no preparation" gn fault -q manual power-off n
 check "a command sees the disk of a node without power" await prints old gn exec manual n -- cat /tmp/a
 gn fault -q manual power-on n
-loop=$(gn exec manual n -- findmnt -nvo SOURCE -t ext4 /var/lib | tail -n 1)
-has "the disk is a loop device" "$(losetup -nO NAME "$loop")" ^/dev/loop
+number=$(gn exec manual n -- findmnt -nro MAJ:MIN -t ext4 /var/lib | tail -n 1)
+loop=$(realpath "/sys/dev/block/$number")/loop
+check "the disk is a loop device" test -e "$loop"
 gn fault -q manual disk slow n sync_delay=1h
 gn exec manual n -- sh -c 'echo x >/tmp/x'
 gn fault -q manual kill n
@@ -123,7 +143,7 @@ children=$(pgrep -d , -P $pid)
 kill -9 $pid
 wait $pid 2>/dev/null
 check "after kill -9, no process is left" await prints '' ps -o pid= -p "$children"
-check "and no loop device" await test ! -e "/sys/block/${loop#/dev/}/loop"
+check "and no loop device" await test ! -e "$loop"
 
 # ---- hunts, refusals and the model ----
 

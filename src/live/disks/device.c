@@ -15,7 +15,7 @@
 
 #define FS_SHUTDOWN _IOR('X', 125, uint32_t) /* ioctl_xfs_goingdown(2), which ext4 has too */
 
-enum { NO_LOG_FLUSH = 2, HOSTFS_MAGIC = 0xc0ffee };
+enum { NO_LOG_FLUSH = 2 };
 
 static int start_server(struct gn_device *d, int image, uint64_t seed, struct gn_err *err)
 {
@@ -47,7 +47,7 @@ int gn_device_start(struct gn_device *d, const char *dir, uint64_t seed, struct 
 	GN_CLEANUP(gn_close_p) int image = mkostemp(path, O_CLOEXEC); /* NFS lacks O_TMPFILE */
 	struct statfs fs;
 	/* In the guest kernel, mkfs cannot open a file of the host that has no name. */
-	const bool has_name = !fstatfs(image, &fs) && (fs.f_type == HOSTFS_MAGIC || unlink(path));
+	const bool has_name = !fstatfs(image, &fs) && (fs.f_type == GN_HOSTFS_MAGIC || unlink(path));
 
 	d->state = MAP_FAILED;
 	d->file = d->pidfd = -1;
@@ -74,6 +74,16 @@ void gn_device_stop(struct gn_device *d)
 		munmap(d->state, sizeof(*d->state));
 }
 
+/* The /dev of a container is a copy, which lacks later devices. The kernel's own devtmpfs has them. */
+static int open_loop(int number, char ret_path[GN_LOOP_PATH])
+{
+	snprintf(ret_path, GN_LOOP_PATH, "/dev/loop%d", number);
+	const int loop = open(ret_path, O_RDWR | O_CLOEXEC);
+	GN_CLEANUP(gn_close_p) int all = loop < 0 && errno == ENOENT ? gn_mount_new("devtmpfs", 0, NULL) : -1;
+
+	return all < 0 ? loop : openat(all, basename(ret_path), O_RDWR | O_CLOEXEC);
+}
+
 /* Another process may take a free loop device first. */
 int gn_device_attach(const struct gn_device *d, char ret_path[GN_LOOP_PATH], struct gn_err *err)
 {
@@ -87,14 +97,15 @@ int gn_device_attach(const struct gn_device *d, char ret_path[GN_LOOP_PATH], str
 
 	fstat(file, &(struct stat){ 0 }); /* tells the kernel the size */
 	for (int i = 0; control >= 0 && i < ATTEMPTS; i++) {
-		snprintf(ret_path, GN_LOOP_PATH, "/dev/loop%d", ioctl(control, LOOP_CTL_GET_FREE));
-		GN_CLEANUP(gn_close_p) int loop = open(ret_path, O_RDWR | O_CLOEXEC);
+		const int number = ioctl(control, LOOP_CTL_GET_FREE);
+		GN_CLEANUP(gn_close_p) int loop = number < 0 ? -1 : open_loop(number, ret_path);
 
 		if (loop >= 0 && !ioctl(loop, LOOP_CONFIGURE, &config))
 			return gn_steal_fd(&loop);
 		usleep(1000);
 	}
-	return gn_fail(err, -errno, "cannot attach a loop device: %m");
+	return gn_fail(err, -errno, "cannot attach a loop device: %m%s",
+		       errno == EPERM ? "; start the container with --privileged, or use --kernel uml" : "");
 }
 
 int gn_device_mount(const struct gn_device *d, const char *path, gid_t untrusted, struct gn_err *err)
@@ -109,7 +120,13 @@ int gn_device_mount(const struct gn_device *d, const char *path, gid_t untrusted
 	if (fstat(loop, &st) || st.st_uid || st.st_mode & (S_IWOTH | (st.st_gid == untrusted ? S_IWGRP : 0)))
 		return gn_fail(err, -EPERM,
 			       "a program could write to %s directly; restrict that device to root", device);
-	return mount(device, path, fs->name, MS_NODEV, fs->mount_options) < 0
+	/* A kernel without BLK_DEV_WRITE_MOUNTED does not mount a device that is open for writing. */
+	GN_CLEANUP(gn_free_p) char *link = gn_format("/proc/self/fd/%d", loop);
+	GN_CLEANUP(gn_close_p) int reader = open(link, O_RDONLY | O_CLOEXEC);
+
+	return reader < 0 || dup3(reader, loop, O_CLOEXEC) < 0 ||
+			       mount(access(device, F_OK) ? link : device, path, fs->name, MS_NODEV,
+				     fs->mount_options) < 0
 		       ? gn_fail(err, -errno, "cannot mount %s as %s: %m", device, fs->name)
 		       : 0;
 }
