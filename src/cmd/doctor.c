@@ -31,12 +31,18 @@ static void print_finding(const char *name, int state, const char *use, const ch
 		printf("  %-22s      %s\n", "", remedy);
 }
 
+/* Docker's default seccomp profile blocks this call, which only a run on this kernel needs. */
+static bool has_mount_setattr(void)
+{
+	return mount_setattr(-1, "", ~0u, NULL, 0) < 0 && errno == EINVAL;
+}
+
 /*
  * Probe the newer system calls, because the kernel version is no proof: distributions backport system calls
  * and sandboxes filter them. An available call rejects these arguments with EINVAL, before it checks
  * privileges or has any effect. Return: whether the calls without a fallback are available.
  */
-static bool examine_system(void)
+static bool examine_system(bool has_guest)
 {
 	const struct {
 		const char *name;
@@ -49,7 +55,7 @@ static bool examine_system(void)
 		{ "close_range", syscall(SYS_close_range, 1, 0, 0) < 0 && errno == EINVAL, true,
 		  "starting processes quickly (Linux 5.9)",
 		  "gossipnet closes file descriptors one by one, so nodes start more slowly" },
-		{ "mount_setattr", mount_setattr(-1, "", ~0u, NULL, 0) < 0 && errno == EINVAL, false,
+		{ "mount_setattr", has_mount_setattr(), has_guest,
 		  "the read-only file system of a node (Linux 5.12)",
 		  "programs, commands, checks and daemons in nodes work only with --kernel uml" },
 	};
@@ -245,8 +251,8 @@ int cmd_doctor(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char **
 	       struct gn_err *err GN_UNUSED)
 {
 	const int guest = gn_vm_available(NULL);
-	const bool has_system_calls = examine_system();
-	const bool has_features = examine_kernel();
+	const bool has_system_calls = examine_system(guest == 0);
+	const bool has_features = examine_kernel() && has_mount_setattr();
 
 	examine_tools(guest);
 	examine_containers();

@@ -69,6 +69,13 @@ uint64_t gn_cgroups_own_processes(void);
 /* Return the memory limit, in bytes, that the cgroups of the calling process impose. */
 uint64_t gn_cgroups_own_memory(void);
 
+/* What the cgroups of the calling process have done to their processes so far. */
+struct gn_cgroup_events {
+	uint64_t oom_kills, refused_forks;
+};
+
+struct gn_cgroup_events gn_cgroups_own_events(void);
+
 /* Return the number of CPUs, rounded up, that the cgroups of the calling process allow; or UINT64_MAX. */
 uint64_t gn_cgroups_own_cpus(void);
 

@@ -105,6 +105,28 @@ uint64_t gn_cgroups_own_memory(void)
 	return least_left("memory", (const char *[]){ "memory.limit_in_bytes", "memory.max" }, NULL);
 }
 
+/* Read a counter that excludes the cgroups below. Without a cgroup namespace, a container's mount has only
+ * the end of the path. */
+static uint64_t count_own(const char *controller, const char *file, const char *older_file, const char *key)
+{
+	int version = 0;
+	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount(controller, &version);
+	GN_CLEANUP(gn_free_p)
+	char *own = mount ? gn_cgroup_own_dir(mount, version == 1 ? controller : "") : NULL;
+	const char *dir = own && access(own, F_OK) ? mount : own;
+
+	return dir ? gn_cgroup_read_number(dir, file, key, gn_cgroup_read_number(dir, older_file, key, 0))
+		   : 0;
+}
+
+struct gn_cgroup_events gn_cgroups_own_events(void)
+{
+	return (struct gn_cgroup_events){
+		.oom_kills = count_own("memory", "memory.events.local", "memory.oom_control", "oom_kill "),
+		.refused_forks = count_own("pids", "pids.events.local", "pids.events", "max "),
+	};
+}
+
 /* Version 2 has "QUOTA PERIOD" or "max PERIOD" in one file. In version 1, a quota of -1 is no limit. */
 uint64_t gn_cgroups_own_cpus(void)
 {

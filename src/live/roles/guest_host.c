@@ -12,6 +12,7 @@
 #include "live/fidelity/cpu_load.h"
 #include "live/node/mounts.h"
 #include "live/node/program/process.h"
+#include "live/process/cgroups.h"
 #include "live/shaper/tap.h"
 #include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
@@ -40,6 +41,7 @@ struct guest_run {
 	struct gn_cpu_load machine; /* host CPU load while the guest runs its nodes */
 	bool watching;		    /* @machine is being sampled */
 	int status;		    /* exit status of the guest, valid if @done */
+	struct gn_cgroup_events before; /* the boot */
 };
 
 static int send_job(const struct guest_run *g, struct gn_err *err)
@@ -128,10 +130,30 @@ static int send_machine(struct guest_run *g, struct gn_err *err)
 	return gn_channel_send(g->channel, GN_MESSAGE_MACHINE, &f, sizeof(f), err);
 }
 
+/* Each process of the guest is one of this machine too. Its limits must not pass for a program's failure. */
+static int check_machine(const struct guest_run *g, struct gn_err *err)
+{
+	const struct gn_cgroup_events now = gn_cgroups_own_events();
+
+	if (now.oom_kills > g->before.oom_kills)
+		return gn_fail(err, -ENOMEM,
+			       "the guest kernel's cgroup ran out of memory, and lost a process; raise the "
+			       "container's --memory or systemd's MemoryMax=, or free some memory");
+	if (now.refused_forks > g->before.refused_forks)
+		return gn_fail(err, -EAGAIN,
+			       "the guest kernel needs more processes than its cgroup allows; raise the "
+			       "container's --pids-limit or systemd's TasksMax=");
+	return g->vm ? gn_vm_check_space(g->vm, err) : 0;
+}
+
 static int handle_message(struct guest_run *g, const struct gn_channel_message *m, struct gn_err *err)
 {
 	if (gn_control_message(g->run->control, m))
 		return 0;
+	const int r = m->type == GN_MESSAGE_STATUS ? 0 : check_machine(g, err);
+
+	if (r < 0)
+		return r;
 	switch (m->type) {
 	case GN_MESSAGE_HELLO:
 		g->up = true;
@@ -189,13 +211,15 @@ static int wait_and_handle(struct guest_run *g, gn_time booted_by, struct gn_err
 	struct pollfd fds[] = { { gn_channel_fd(g->channel), gn_channel_events(g->channel), 0 },
 				{ g->signals.fd, POLLIN, 0 },
 				{ gn_control_fd(g->run->control), POLLIN, 0 } };
+	const bool is_silent = poll(fds, GN_ARRAY_LEN(fds), GN_CPU_LOAD_WINDOW / GN_MSEC) == 0;
 
-	poll(fds, GN_ARRAY_LEN(fds), GN_CPU_LOAD_WINDOW / GN_MSEC);
 	if (g->watching)
 		gn_cpu_load_poll(&g->machine);
 	/* None of these calls blocks. */
 	int r = handle_signals(g, err);
 
+	if (r == 0)
+		r = is_silent ? check_machine(g, err) : 0;
 	if (r == 0)
 		r = handle_messages(g, err);
 	if (r == 0)
@@ -319,16 +343,19 @@ static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 	struct gn_status booting = { .phase = "booting" };
 
 	GN_FEATURES_DO(g->run->features, size_guest, &vo);
+	g->before = gn_cgroups_own_events();
 	int r = gn_vm_start(&vo, &g->vm, err);
 
 	if (r < 0)
-		return r;
+		return check_machine(g, err) ?: r;
 	gn_on_out_of_memory(end_out_of_memory, g);
 	g->channel = gn_vm_channel(g->vm);
 	gn_run_status(g->run, &booting);
 	gn_control_set_channel(g->run->control, g->channel);
 	for (const gn_time booted_by = gn_now() + BOOT_TIMEOUT; r == 0 && !g->done;)
 		r = wait_and_handle(g, booted_by, err);
+	if (r == -EIO) /* the kernel has died */
+		r = check_machine(g, err) ?: r;
 	gn_forget_on_out_of_memory(g);
 	gn_control_set_channel(g->run->control, NULL);
 	g->vm = gn_vm_free(g->vm);

@@ -15,6 +15,10 @@
 
 #define MIB	(UINT64_C(1) << 20)
 #define MODULES "/usr/lib/uml/modules"
+/* Docker mounts /dev/shm with noexec, so its option --shm-size does not help. */
+#define MAKE_ROOM                                        \
+	"set TMPDIR to a directory with %llu MiB free, " \
+	"or start the container with --tmpfs /tmp:exec,size=%llum"
 
 enum {
 	/* Bytes of messages that may be queued while the guest boots or is busy. */
@@ -28,6 +32,8 @@ struct gn_vm {
 	int console; /* memfd that receives the kernel's console output */
 	gn_time started;
 	int cpu_claim; /* or -1 */
+	const char *memory_dir;
+	uint64_t memory_mib;
 };
 
 /* Find the guest kernel's executable. Return: 0 or -ENOENT. */
@@ -176,7 +182,7 @@ static uint64_t virtual_time_mib(const struct gn_vm_options *o)
 }
 
 /* Choose the guest's memory size, and the directory for the unlinked file that backs it. The file is
- * sparse, so only touched pages use space. */
+ * sparse, so only touched pages use space. Take the first directory with enough room, or else the largest. */
 static int choose_memory(const struct gn_vm_options *o, uint64_t *ret_mib, const char **ret_dir,
 			 struct gn_err *err)
 {
@@ -194,19 +200,26 @@ static int choose_memory(const struct gn_vm_options *o, uint64_t *ret_mib, const
 			       "has %llu MiB; use fewer nodes, or fewer or smaller events",
 			       o->nodes, (unsigned long long)(min_bytes / MIB),
 			       (unsigned long long)(host / MIB));
-	for (size_t i = 0; i < GN_ARRAY_LEN(dirs); i++) {
-		uint64_t room = dirs[i] ? free_space(dirs[i], &why[i]) : 0;
+	*ret_mib = o->has_virtual_time ? virtual_time_mib(o) : mib;
+	/* A large guest touches little of its memory, and should not leave a usual /dev/shm for a disk. */
+	const uint64_t enough = GN_MAX(min_bytes, GN_MIN(*ret_mib * MIB, dirs[1] ? UINT64_MAX : host / 3));
+	uint64_t most = 0;
 
-		if (room < min_bytes)
-			continue;
-		*ret_mib = o->has_virtual_time ? virtual_time_mib(o) : GN_MIN(mib, room / MIB);
-		*ret_dir = dirs[i];
-		return 0;
+	for (size_t i = 0; most < enough && i < GN_ARRAY_LEN(dirs); i++) {
+		const uint64_t room = dirs[i] ? free_space(dirs[i], &why[i]) : 0;
+
+		*ret_dir = room > most ? dirs[i] : *ret_dir;
+		most = GN_MAX(most, room);
 	}
-	return gn_fail(err, -ENOSPC,
-		       "no space for the guest kernel's memory file of at least %llu MiB: /dev/shm %s, "
-		       "/tmp %s; free some space, or set TMPDIR to another directory",
-		       (unsigned long long)(min_bytes / MIB), why[0], why[2]);
+	if (most < min_bytes)
+		return gn_fail(
+			err, -ENOSPC,
+			"no space for the guest kernel's memory file: /dev/shm %s, /tmp %s%s%s; " MAKE_ROOM,
+			why[0], why[2], dirs[1] ? ", TMPDIR " : "", dirs[1] ? why[1] : "",
+			(unsigned long long)*ret_mib, (unsigned long long)*ret_mib);
+	if (!o->has_virtual_time)
+		*ret_mib = GN_MIN(mib, most / MIB);
+	return 0;
 }
 
 /* Build the init= argument for the kernel command line, with the program's path in double quotes. */
@@ -273,6 +286,8 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 	r = r < 0 ? r : open_file(o, &file, err);
 	if (r < 0)
 		return r;
+	vm->memory_dir = dir;
+	vm->memory_mib = mib;
 	GN_CLEANUP(gn_free_p) char *memory = gn_format("mem=%lluM", (unsigned long long)mib);
 	GN_CLEANUP(gn_free_p) char *tmpdir = gn_format("TMPDIR=%s", dir);
 	GN_CLEANUP(gn_free_p) char *own = own_arguments(o, file >= 0);
@@ -376,6 +391,21 @@ static void console_summary(int console, char *text, size_t size)
 	snprintf(text, size, "%s%s%s", last[0], *last[0] ? "; " : "", last[1]);
 }
 
+static int out_of_space(const struct gn_vm *vm, struct gn_err *err)
+{
+	const unsigned long long mib = vm->memory_mib;
+
+	return gn_fail(err, -ENOSPC, "the guest kernel's memory file has run out of space in %s; " MAKE_ROOM,
+		       vm->memory_dir, mib, mib);
+}
+
+int gn_vm_check_space(const struct gn_vm *vm, struct gn_err *err)
+{
+	struct statvfs s;
+
+	return !statvfs(vm->memory_dir, &s) && !s.f_bavail ? out_of_space(vm, err) : 0;
+}
+
 int gn_vm_fail(struct gn_vm *vm, struct gn_err *err)
 {
 	/* A dying kernel closes its serial line shortly before its guard exits. */
@@ -386,6 +416,8 @@ int gn_vm_fail(struct gn_vm *vm, struct gn_err *err)
 
 	gn_vm_guard_stop(&vm->guard);
 	console_summary(vm->console, text, sizeof(text));
+	if (strstr(text, "Kernel mode signal 7")) /* SIGBUS; the kernel's exit has freed the space again */
+		return out_of_space(vm, err);
 	gn_make_printable(text);
 	if (alive && gn_channel_guest_started(vm->channel))
 		snprintf(what, sizeof(what), "has stopped responding");

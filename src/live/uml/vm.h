@@ -55,8 +55,11 @@ int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err
 /* Return the borrowed channel to the guest. -EPIPE on it means that the guest has died; see gn_vm_fail(). */
 struct gn_channel *gn_vm_channel(const struct gn_vm *vm);
 
+/* Fail if the guest's memory file cannot grow, which a program may see as an I/O error. */
+int gn_vm_check_space(const struct gn_vm *vm, struct gn_err *err);
+
 /* Handle a guest that has died or stopped responding: kill its remaining processes, and set @err to a
- * message with the last lines of its console. Return: -EIO. */
+ * message with the last lines of its console. Return: -EIO, or -ENOSPC as above. */
 int gn_vm_fail(struct gn_vm *vm, struct gn_err *err);
 
 /* Kill the guest if it is still running, and free @vm, which may be NULL. Return: NULL. */
