@@ -33,6 +33,8 @@ static const struct kind {
 		"restart the node after the limit is set", .hides = "all" },
 	[GN_GAP_PERIODIC_TIMER] = { "periodic timer", "has used a periodic timer or an alarm, which does not follow a change of its drift",
 		"step its clock instead", .hides = "all" },
+	[GN_GAP_MISSED_WAIT] = { "missed wait", "had a wait or a timer in progress that a change of its clock did not reach",
+		"give the node \"faults: preload\" if its program uses glibc", .hides = "all" },
 	[GN_GAP_FILE_TIMES] = { .name = "file times", "does not apply to the times of files",
 		"a program that checks the age of a new file may fail for that reason alone" },
 	[GN_GAP_NETEM_BACKLOG] = { "netem backlog", "comes late, because netem sends a backlog at the old rate",

@@ -128,10 +128,14 @@ static void change_clock(struct gn_node_clock *n, const struct gn_action *a, gn_
 	if (before)
 		before->step += gn_clock_gain((int64_t)(now - n->changed), drift_ppm);
 	n->changed = now;
+	const int64_t offset = wall_offset(n);
+
 	update_faults(n, a);
+	n->settings->steps += wall_offset(n) != offset;
 	publish_clocks(n, shift, drift_ppm);
 	n->has_drifted |= n->settings->drift_ppm != 0;
 	n->settings->sequence++;
+	syscall(SYS_futex, &n->settings->sequence, FUTEX_WAKE, INT_MAX);
 }
 
 int gn_faults_check_clock(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
@@ -161,10 +165,17 @@ void gn_faults_change_clock(struct gn_live_faults *c, const struct gn_action *a,
 
 void gn_faults_end_clocks(struct gn_live_faults *c)
 {
-	for (uint32_t v = 0; c->clocks && v < c->o.topology->n_nodes; v++)
-		if (c->clocks[v].has_drifted && c->clocks[v].settings->has_periodic_timer)
+	for (uint32_t v = 0; c->clocks && v < c->o.topology->n_nodes; v++) {
+		const struct gn_node_clock *n = &c->clocks[v];
+		const char *name = c->o.topology->nodes[v].name;
+
+		if (n->has_drifted && n->settings->has_periodic_timer)
 			gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_PERIODIC_TIMER, GN_GAP_UNTIMED, v,
-								  .subject = c->o.topology->nodes[v].name });
+								  .subject = name });
+		if (n->changed && n->settings->has_missed_wait)
+			gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_MISSED_WAIT, GN_GAP_UNTIMED, v,
+								  .subject = name });
+	}
 }
 
 void gn_faults_clocks_done(struct gn_live_faults *c)

@@ -201,6 +201,7 @@ _Noreturn void gn_emulator_serve(int socket, int proc)
 	struct pollfd listener = { .events = POLLIN };
 	uint64_t root_mount;
 
+	gn_clock_tracer_use_proc(proc);
 	if (gn_receive_with_fd(socket, &root_mount, sizeof(root_mount), &listener.fd) && listener.fd >= 0)
 		while (TEMP_FAILURE_RETRY(poll(&listener, 1, -1)) > 0 && !(listener.revents & POLLHUP))
 			answer(listener.fd, proc, root_mount);

@@ -7,6 +7,9 @@
  * back to true time. Reading a clock takes no lock and allocates nothing, because allocators such as
  * jemalloc read the clock while they initialize.
  *
+ * A process that has used a deadline on the wall clock gets a thread that sleeps until the clock changes.
+ * That thread sets the timers again, and sends a signal to each thread that waits for such a deadline.
+ *
  * libfaketime 0.9.10 cannot do this job: it deadlocks with jemalloc (Redis), and it either steps the
  * monotonic clock with the wall clock, so that sem_clockwait() never returns, or makes clock_nanosleep() on
  * that clock fail. Python needs both functions.
@@ -16,23 +19,27 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/futex.h>
+#include <mqueue.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <threads.h>
-#include <unistd.h>
 
 #include "live/node/faults/clock/clock.h"
+
+/* glibc exports these functions without declaring them. */
+int __libc_allocate_rtsig(int is_lowest);
+ssize_t __read(int fd, void *buffer, size_t size);
 
 /* Before glibc 2.36, dlsym() finds the oldest version of a symbol, so a later @version must be named. */
 static void *find_next(const char *name, const char *version)
@@ -54,30 +61,37 @@ static void *find_next(const char *name, const char *version)
 
 static const struct gn_intercept_settings *_Atomic mapped;
 static void *_Atomic own_handle;
+static int own_signal; /* the program sees a SIGRTMAX that is lower by one */
 static int (*_Atomic next_clock_gettime)(clockid_t, struct timespec *);
 
-/* A program must not run with the true clock unnoticed, so it ends if the settings are missing. */
+/* A program must not run with the true clock unnoticed. */
+static _Noreturn void fail(const char *message)
+{
+	syscall(SYS_write, STDERR_FILENO, message, strlen(message));
+	_exit(126);
+}
+
 static const struct gn_intercept_settings *settings(void)
 {
-	static const char message[] = "gossipnet: cannot map " GN_INTERCEPT_SETTINGS "\n";
-
 	if (mapped)
 		return mapped;
 	const int fd = (int)syscall(SYS_openat, AT_FDCWD, GN_INTERCEPT_SETTINGS, O_RDONLY | O_CLOEXEC);
 	const void *page = mmap(NULL, sizeof(*mapped), PROT_READ, MAP_SHARED, fd, 0);
 
-	if (page == MAP_FAILED) {
-		syscall(SYS_write, STDERR_FILENO, message, sizeof(message) - 1);
-		_exit(126);
-	}
+	if (page == MAP_FAILED)
+		fail("gossipnet: cannot map " GN_INTERCEPT_SETTINGS "\n");
 	close(fd);
 	mapped = page;
 	return page;
 }
 
+static void reset_in_child(void);
+
 __attribute__((constructor)) static void initialize(void)
 {
 	settings();
+	pthread_atfork(NULL, NULL, reset_in_child);
+	own_signal = __libc_allocate_rtsig(false);
 	next_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
 	own_handle = dlopen(GN_CLOCK_LIBRARY, RTLD_LAZY | RTLD_NOLOAD);
 }
@@ -185,7 +199,7 @@ int timespec_get(struct timespec *ret, int base)
 
 static int true_ms(int shown)
 {
-	const int64_t ms = gn_clock_true_length(settings(), shown);
+	const int64_t ms = gn_clock_true_length(settings()->drift_ppm, shown);
 
 	return ms < INT_MAX ? (int)ms : INT_MAX;
 }
@@ -194,7 +208,7 @@ static const struct timespec *true_timeout(const struct timespec *t, struct time
 {
 	if (!is_convertible(t))
 		return t;
-	*buffer = from_ns(gn_clock_true_length(settings(), to_ns(t)));
+	*buffer = from_ns(gn_clock_true_length(settings()->drift_ppm, to_ns(t)));
 	return buffer;
 }
 
@@ -203,7 +217,7 @@ static const struct timespec *true_deadline(clockid_t id, const struct timespec 
 	if (!is_convertible(t) || gn_clock_base(id) < 0)
 		return t;
 	const struct reading now = read_clock(gn_clock_base(id));
-	const int64_t at = now.actual + gn_clock_true_length(settings(), to_ns(t) - now.shown);
+	const int64_t at = now.actual + gn_clock_true_length(settings()->drift_ppm, to_ns(t) - now.shown);
 
 	*buffer = from_ns(at > 0 ? at : 1); /* 0 would disarm a timer */
 	return buffer;
@@ -217,15 +231,124 @@ static clockid_t clock_of(const struct timespec *deadline)
 	return deadline->tv_sec > middle / SECOND ? CLOCK_REALTIME : CLOCK_MONOTONIC;
 }
 
-#define TIMEOUT(t)	   true_timeout(t, &(struct timespec){ 0 })
-#define DEADLINE(clock, t) true_deadline(clock, t, &(struct timespec){ 0 })
+#define TIMEOUT(t) true_timeout(t, &(struct timespec){ 0 })
 
 static struct timespec shown_length(const struct timespec *actual)
 {
-	if (!is_convertible(actual) || to_ns(actual) > TIMEOUT_MAX)
+	if (!is_convertible(actual))
 		return *actual;
-	return from_ns(to_ns(actual) + gn_clock_gain(to_ns(actual), settings()->drift_ppm));
+	return from_ns(gn_clock_shown_length(settings()->drift_ppm, to_ns(actual)));
 }
+
+/* ---- waits that follow a change of the clock ---- */
+
+enum { THREAD_IDS = 1 << 22 }; /* PID_MAX_LIMIT */
+enum { IDLE, WAITING, SIGNALING };
+
+/* By thread ID. Unlike a list, this survives a wait that is canceled or left by longjmp(). */
+static _Atomic char threads[THREAD_IDS];
+static _Atomic pid_t last_thread;
+
+static _Thread_local __attribute__((tls_model("initial-exec"))) struct wait {
+	clockid_t clock;
+	struct timespec shown, actual;
+	volatile bool is_moved;
+} current;
+
+/* What a wait must restore, since it may be in a signal handler that has interrupted another one. */
+struct outer {
+	pid_t thread; /* 0 if the deadline is not on the wall clock */
+	char state;
+	sigset_t mask;
+	struct wait wait;
+};
+
+static void start_watcher(void);
+
+/* The C library repeats an interrupted wait for a lock or a condition, and the kernel then reads the deadline
+ * again. The thread remains a waiter meanwhile, so it misses no wake-up. */
+static void move_wait(int signal __attribute__((unused)))
+{
+	true_deadline(current.clock, &current.shown, &current.actual);
+	current.is_moved = true;
+}
+
+static void begin_wait(clockid_t id, const struct timespec *t, struct outer *ret)
+{
+	const bool is_wall = is_convertible(t) && (gn_clock_base(id) == CLOCK_REALTIME || id == CLOCK_TAI);
+	sigset_t own;
+
+	ret->thread = is_wall && own_signal > 0 ? gettid() : 0;
+	if (!ret->thread)
+		return;
+	start_watcher();
+	ret->wait = current;
+	current = (struct wait){ id, *t, *t, false };
+	for (pid_t last = last_thread; last < ret->thread;)
+		atomic_compare_exchange_weak(&last_thread, &last, ret->thread);
+	sigemptyset(&own);
+	sigaddset(&own, own_signal);
+	pthread_sigmask(SIG_UNBLOCK, &own, &ret->mask);
+	ret->state = atomic_exchange(&threads[ret->thread], WAITING) == IDLE ? IDLE : WAITING;
+}
+
+static const struct timespec *convert_wait(void)
+{
+	do {
+		current.is_moved = false;
+		true_deadline(current.clock, &current.shown, &current.actual);
+		atomic_signal_fence(memory_order_seq_cst);
+	} while (current.is_moved);
+	return &current.actual;
+}
+
+/* A wait can time out before the signal arrives, for example after a pause. */
+static bool is_early(clockid_t id, const struct timespec *t)
+{
+	return is_convertible(t) && read_clock(gn_clock_base(id)).shown < to_ns(t);
+}
+
+static bool must_repeat(int code)
+{
+	return code == EINTR ? current.is_moved
+			     : code == ETIMEDOUT && is_early(current.clock, &current.shown);
+}
+
+static bool change_state(pid_t thread, char from, char to)
+{
+	return atomic_compare_exchange_strong(&threads[thread], &from, to);
+}
+
+/* A signal that is on its way must not interrupt the program's next call. */
+static void end_wait(const struct outer *o)
+{
+	while (!change_state(o->thread, WAITING, o->state))
+		sched_yield();
+	pthread_sigmask(SIG_SETMASK, &o->mask, NULL);
+	current = o->wait;
+	if (o->state == WAITING)
+		move_wait(0);
+}
+
+/* Evaluate @call, in which `deadline` is the true form of the time @t on the clock @id. @code is the error
+ * number that its result `r` stands for. */
+#define WAIT(id, t, call, code)                                                                      \
+	({                                                                                           \
+		struct timespec converted;                                                           \
+		struct outer outer;                                                                  \
+		const struct timespec *deadline;                                                     \
+		__typeof__(call) r;                                                                  \
+		begin_wait(id, t, &outer);                                                           \
+		do {                                                                                 \
+			deadline = outer.thread ? convert_wait() : true_deadline(id, t, &converted); \
+			r = call;                                                                    \
+		} while (outer.thread && must_repeat(code));                                         \
+		if (outer.thread)                                                                    \
+			end_wait(&outer);                                                            \
+		r;                                                                                   \
+	})
+#define CODE  (r < 0 ? errno : (int)r) /* of a function that returns 0 if it succeeds */
+#define ERRNO (r < 0 ? errno : 0)
 
 /* ---- sleeping ---- */
 
@@ -234,7 +357,7 @@ int clock_nanosleep(clockid_t id, int flags, const struct timespec *t, struct ti
 	if (gn_clock_base(id) < 0)
 		return NEXT(clock_nanosleep)(id, flags, t, left);
 	if (flags & TIMER_ABSTIME)
-		return NEXT(clock_nanosleep)(id, flags, DEADLINE(id, t), left);
+		return WAIT(id, t, NEXT(clock_nanosleep)(id, flags, deadline, left), r ?: ETIMEDOUT);
 	const int code = NEXT(clock_nanosleep)(id, flags, TIMEOUT(t), left);
 
 	if (code == EINTR && left)
@@ -333,27 +456,40 @@ int select(int n, fd_set *restrict in, fd_set *restrict out, fd_set *restrict ot
 
 /* ---- waiting for threads ---- */
 
+/* The thread was no waiter while it took the mutex again, so an early timeout becomes a spurious wake-up. */
+static int wait_for_condition(pthread_cond_t *c, pthread_mutex_t *m, clockid_t id, const struct timespec *t,
+			      bool names_clock)
+{
+	const int code =
+		WAIT(id, t,
+		     names_clock ? NEXT(pthread_cond_clockwait)(c, m, id, deadline)
+				 : NEXT_VERSION(pthread_cond_timedwait, "GLIBC_2.3.2")(c, m, deadline),
+		     0);
+
+	return code == ETIMEDOUT && id == CLOCK_REALTIME && is_early(id, t) ? 0 : code;
+}
+
 int pthread_cond_timedwait(pthread_cond_t *restrict c, pthread_mutex_t *restrict m,
 			   const struct timespec *restrict t)
 {
-	return NEXT_VERSION(pthread_cond_timedwait, "GLIBC_2.3.2")(c, m, DEADLINE(clock_of(t), t));
+	return wait_for_condition(c, m, clock_of(t), t, false);
 }
 
 int pthread_cond_clockwait(pthread_cond_t *restrict c, pthread_mutex_t *restrict m, clockid_t id,
 			   const struct timespec *restrict t)
 {
-	return NEXT(pthread_cond_clockwait)(c, m, id, DEADLINE(id, t));
+	return wait_for_condition(c, m, id, t, true);
 }
 
 /* Define the two functions that wait for a @type until a deadline: on the wall clock, and on any clock. */
 #define WAITS(type, timed, clocked)                                                         \
 	int timed(type *restrict object, const struct timespec *restrict t)                 \
 	{                                                                                   \
-		return NEXT(timed)(object, DEADLINE(CLOCK_REALTIME, t));                    \
+		return WAIT(CLOCK_REALTIME, t, NEXT(timed)(object, deadline), CODE);        \
 	}                                                                                   \
 	int clocked(type *restrict object, clockid_t id, const struct timespec *restrict t) \
 	{                                                                                   \
-		return NEXT(clocked)(object, id, DEADLINE(id, t));                          \
+		return WAIT(id, t, NEXT(clocked)(object, id, deadline), CODE);              \
 	}
 
 WAITS(sem_t, sem_timedwait, sem_clockwait)
@@ -361,19 +497,42 @@ WAITS(pthread_mutex_t, pthread_mutex_timedlock, pthread_mutex_clocklock)
 WAITS(pthread_rwlock_t, pthread_rwlock_timedrdlock, pthread_rwlock_clockrdlock)
 WAITS(pthread_rwlock_t, pthread_rwlock_timedwrlock, pthread_rwlock_clockwrlock)
 
+/* glibc's C11 types are those of POSIX. */
 int cnd_timedwait(cnd_t *restrict c, mtx_t *restrict m, const struct timespec *restrict t)
 {
-	return NEXT(cnd_timedwait)(c, m, DEADLINE(CLOCK_REALTIME, t));
+	const int code =
+		wait_for_condition((pthread_cond_t *)c, (pthread_mutex_t *)m, CLOCK_REALTIME, t, false);
+
+	return !code ? thrd_success : code == ETIMEDOUT ? thrd_timedout : thrd_error;
 }
 
 int mtx_timedlock(mtx_t *restrict m, const struct timespec *restrict t)
 {
-	return NEXT(mtx_timedlock)(m, DEADLINE(CLOCK_REALTIME, t));
+	return WAIT(CLOCK_REALTIME, t, NEXT(mtx_timedlock)(m, deadline), r == thrd_timedout ? ETIMEDOUT : 0);
 }
 
 int pthread_timedjoin_np(pthread_t thread, void **ret, const struct timespec *t)
 {
-	return NEXT(pthread_timedjoin_np)(thread, ret, DEADLINE(CLOCK_REALTIME, t));
+	return WAIT(CLOCK_REALTIME, t, NEXT(pthread_timedjoin_np)(thread, ret, deadline), CODE);
+}
+
+#if __GLIBC_PREREQ(2, 31)
+int pthread_clockjoin_np(pthread_t thread, void **ret, clockid_t id, const struct timespec *t)
+{
+	return WAIT(id, t, NEXT(pthread_clockjoin_np)(thread, ret, id, deadline), CODE);
+}
+#endif
+
+int mq_timedsend(mqd_t queue, const char *message, size_t size, unsigned priority, const struct timespec *t)
+{
+	return WAIT(CLOCK_REALTIME, t, NEXT(mq_timedsend)(queue, message, size, priority, deadline), ERRNO);
+}
+
+ssize_t mq_timedreceive(mqd_t queue, char *restrict message, size_t size, unsigned *restrict priority,
+			const struct timespec *restrict t)
+{
+	return WAIT(CLOCK_REALTIME, t, NEXT(mq_timedreceive)(queue, message, size, priority, deadline),
+		    ERRNO);
 }
 
 /* The standard libraries of Rust and C++ wait for a futex through this function. jemalloc calls it while it
@@ -390,12 +549,17 @@ long syscall(long number, ...)
 		a[i] = va_arg(list, long);
 	va_end(list);
 	const int operation = number == SYS_futex ? (int)a[1] & FUTEX_CMD_MASK : -1;
-	const clockid_t id = a[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+	const bool is_wall = a[1] & FUTEX_CLOCK_REALTIME || operation == FUTEX_LOCK_PI;
+	const clockid_t id = number == FUTEX_WAITV_CALL ? (clockid_t)a[4]
+			     : is_wall			? CLOCK_REALTIME
+							: CLOCK_MONOTONIC;
+	const struct timespec *t = (const struct timespec *)a[3];
 
 	if (operation == FUTEX_WAIT)
-		a[3] = (long)true_timeout((const struct timespec *)a[3], &buffer);
-	else if (operation == FUTEX_WAIT_BITSET)
-		a[3] = (long)true_deadline(id, (const struct timespec *)a[3], &buffer);
+		a[3] = (long)true_timeout(t, &buffer);
+	else if (number == FUTEX_WAITV_CALL ||
+		 (operation >= 0 && operation < 32 && FUTEX_WAITS >> operation & 1))
+		return WAIT(id, t, NEXT(syscall)(number, a[0], a[1], a[2], deadline, a[4], a[5]), ERRNO);
 	return NEXT(syscall)(number, a[0], a[1], a[2], a[3], a[4], a[5]);
 }
 #endif
@@ -408,22 +572,230 @@ static const struct itimerspec *true_timer(const struct itimerspec *t, bool abso
 	if (!t || (!t->it_value.tv_sec && !t->it_value.tv_nsec))
 		return t;
 	buffer->it_interval = *TIMEOUT(&t->it_interval);
-	buffer->it_value =
-		absolute ? *DEADLINE(clock_of(&t->it_value), &t->it_value) : *TIMEOUT(&t->it_value);
+	buffer->it_value = absolute ? *true_deadline(clock_of(&t->it_value), &t->it_value, &buffer->it_value)
+				    : *TIMEOUT(&t->it_value);
 	return buffer;
+}
+
+/* A timer that has or had a deadline on the wall clock. */
+struct timer {
+	int fd; /* or -1 for the POSIX timer @id */
+	timer_t id;
+	int flags;
+	bool is_wall;
+	bool is_canceled; /* by a step; it has been made to expire, and gets @setting back when it is read */
+	struct itimerspec setting;
+	struct gn_wall_clock clock; /* for which it was set */
+};
+
+static struct {
+	pthread_mutex_t lock;
+	struct timer *all;
+	_Atomic size_t n;
+	_Atomic bool has_canceled; /* any of them so far */
+} timers = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+static void block_signals(sigset_t *ret_mask)
+{
+	sigset_t all;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, ret_mask);
+}
+
+/* Signals are blocked, because their handlers may set timers. Return: the given timer, or NULL. */
+static struct timer *lock_timers(int fd, timer_t id, sigset_t *ret_mask)
+{
+	block_signals(ret_mask);
+	pthread_mutex_lock(&timers.lock);
+	for (size_t i = 0; i < timers.n; i++)
+		if (timers.all[i].fd == fd && timers.all[i].id == id)
+			return &timers.all[i];
+	return NULL;
+}
+
+static void unlock_timers(const sigset_t *mask)
+{
+	pthread_mutex_unlock(&timers.lock);
+	pthread_sigmask(SIG_SETMASK, mask, NULL);
+}
+
+static struct timer *add_timer(void)
+{
+	if (!(timers.all = realloc(timers.all, (timers.n + 1) * sizeof(*timers.all))))
+		fail("gossipnet: out of memory for clock faults\n");
+	return &timers.all[timers.n++];
+}
+
+static int set_true_timer(const struct timer *t, const struct itimerspec *setting, struct itimerspec *old)
+{
+	return t->fd >= 0 ? NEXT(timerfd_settime)(t->fd, t->flags, setting, old)
+			  : NEXT_VERSION(timer_settime, "GLIBC_2.3.3")(t->id, t->flags, setting, old);
+}
+
+static bool is_readable(int fd)
+{
+	return poll(&(struct pollfd){ fd, POLLIN, 0 }, 1, 0) > 0;
+}
+
+/* Setting a timerfd discards the expirations that have not been read, so one is put back. */
+static void move_timer(struct timer *t)
+{
+	const struct gn_wall_clock from = t->clock;
+	struct timespec now;
+
+	if (!t->is_wall || t->is_canceled ||
+	    (t->fd >= 0 ? timerfd_gettime(t->fd, &t->setting)
+			: NEXT_VERSION(timer_gettime, "GLIBC_2.3.3")(t->id, &t->setting)))
+		return;
+	true_time(CLOCK_REALTIME, &now);
+	while (!gn_wall_clock_read(settings(), &t->clock))
+		sched_yield();
+	const bool has_expired = is_readable(t->fd);
+	const bool is_armed = gn_clock_move_timer(&from, &t->clock, to_ns(&now), &t->setting);
+
+	if (t->fd >= 0 && t->flags & TFD_TIMER_CANCEL_ON_SET && from.steps != t->clock.steps) {
+		t->is_canceled = true;
+		timers.has_canceled = true;
+		set_true_timer(t, &(struct itimerspec){ .it_value.tv_nsec = 1 }, NULL);
+	} else if (is_armed && !set_true_timer(t, &t->setting, NULL) && has_expired) {
+		ioctl(t->fd, TIMERFD_SET_TICKS, &(uint64_t){ 1 });
+	}
+}
+
+static int set_timer(struct timer t, const struct itimerspec *shown, struct itimerspec *old)
+{
+	const bool is_absolute = t.flags & TIMER_ABSTIME;
+	const struct itimerspec *actual;
+	sigset_t mask;
+
+	t.is_wall = shown && is_absolute && clock_of(&shown->it_value) == CLOCK_REALTIME;
+	if (t.is_wall)
+		start_watcher();
+	else if (!timers.n)
+		return set_true_timer(&t, true_timer(shown, is_absolute, &t.setting), old);
+	struct timer *entry = lock_timers(t.fd, t.id, &mask);
+
+	do {
+		gn_wall_clock_read(settings(), &t.clock);
+		actual = true_timer(shown, is_absolute, &t.setting);
+	} while (t.clock.sequence != settings()->sequence);
+	/* The program may have replaced a canceled timerfd with one of the same number. */
+	const bool reports_step = entry && entry->is_canceled && t.is_wall &&
+				  t.flags & TFD_TIMER_CANCEL_ON_SET && is_readable(t.fd);
+	const int r = set_true_timer(&t, actual, old);
+
+	if (!r && (entry || t.is_wall))
+		*(entry ?: add_timer()) = t;
+	unlock_timers(&mask);
+	return !r && reports_step ? (errno = ECANCELED, -1) : r;
 }
 
 int timerfd_settime(int fd, int flags, const struct itimerspec *t, struct itimerspec *old)
 {
-	struct itimerspec buffer;
-
-	return NEXT(timerfd_settime)(fd, flags, true_timer(t, flags & TFD_TIMER_ABSTIME, &buffer), old);
+	return fd < 0 ? (errno = EBADF, -1) : set_timer((struct timer){ .fd = fd, .flags = flags }, t, old);
 }
 
 int timer_settime(timer_t id, int flags, const struct itimerspec *restrict t, struct itimerspec *restrict old)
 {
-	struct itimerspec buffer;
+	return set_timer((struct timer){ .fd = -1, .id = id, .flags = flags }, t, old);
+}
 
-	t = true_timer(t, flags & TIMER_ABSTIME, &buffer);
-	return NEXT_VERSION(timer_settime, "GLIBC_2.3.3")(id, flags, t, old);
+int timer_delete(timer_t id)
+{
+	sigset_t mask;
+	struct timer *t = lock_timers(-1, id, &mask);
+
+	if (t)
+		*t = timers.all[--timers.n];
+	unlock_timers(&mask);
+	return NEXT_VERSION(timer_delete, "GLIBC_2.3.3")(id);
+}
+
+ssize_t read(int fd, void *buffer, size_t size)
+{
+	const ssize_t n = __read(fd, buffer, size);
+	sigset_t mask;
+
+	if (n != sizeof(uint64_t) || !timers.has_canceled)
+		return n;
+	struct timer *t = lock_timers(fd, NULL, &mask);
+	const bool is_canceled = t && t->is_canceled && !set_true_timer(t, &t->setting, NULL);
+
+	if (is_canceled) {
+		t->is_canceled = false;
+		t->clock.steps = settings()->steps;
+		move_timer(t);
+	}
+	unlock_timers(&mask);
+	return is_canceled ? (errno = ECANCELED, -1) : n;
+}
+
+/* ---- the thread that watches the clock ---- */
+
+static _Atomic bool is_watched, has_main_exited;
+
+static void signal_waiters(void)
+{
+	sigaction(own_signal, &(struct sigaction){ .sa_handler = move_wait }, NULL);
+	for (pid_t thread = 1; thread <= last_thread; thread++) {
+		if (threads[thread] == WAITING && change_state(thread, WAITING, SIGNALING)) {
+			tgkill(getpid(), thread, own_signal);
+			change_state(thread, SIGNALING, WAITING);
+		}
+	}
+}
+
+/* Once the main thread has exited, the process ends with the last of the others, which must not be this one.
+ * The directory has a link for each thread, besides its own two. */
+static void *watch_clock(void *argument)
+{
+	struct stat st;
+
+	for (uint32_t seen = (uint32_t)(uintptr_t)argument;;) {
+		gn_clock_await_change(settings(), seen,
+				      has_main_exited ? &(struct timespec){ 0, SECOND / 10 } : NULL);
+		if (has_main_exited && !stat("/proc/self/task", &st) && st.st_nlink <= 4)
+			return NULL;
+		if (seen == settings()->sequence)
+			continue;
+		seen = settings()->sequence;
+		pthread_mutex_lock(&timers.lock);
+		for (size_t i = 0; i < timers.n; i++)
+			move_timer(&timers.all[i]);
+		pthread_mutex_unlock(&timers.lock);
+		signal_waiters();
+	}
+}
+
+static void start_watcher(void)
+{
+	const uint32_t seen = settings()->sequence;
+	sigset_t mask;
+	pthread_t thread;
+
+	if (is_watched || atomic_exchange(&is_watched, true))
+		return;
+	block_signals(&mask);
+	if (pthread_create(&thread, NULL, watch_clock, (void *)(uintptr_t)seen))
+		fail("gossipnet: cannot start the thread for clock faults; raise the limit on processes\n");
+	pthread_sigmask(SIG_SETMASK, &mask, NULL);
+}
+
+void pthread_exit(void *result)
+{
+	if (gettid() == getpid() && !atomic_exchange(&has_main_exited, true))
+		syscall(SYS_futex, &settings()->sequence, (long)FUTEX_WAKE, (long)INT_MAX, 0L, 0L, 0L);
+	NEXT(pthread_exit)(result);
+	__builtin_unreachable();
+}
+
+/* A child inherits no thread and no POSIX timer. Both processes would move a timerfd, so only the parent
+ * does. */
+static void reset_in_child(void)
+{
+	is_watched = false;
+	has_main_exited = false;
+	timers.n = 0;
+	timers.lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 }

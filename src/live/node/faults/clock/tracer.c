@@ -6,18 +6,22 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sys/auxv.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
-#include <sys/syscall.h>
+#include <sys/timerfd.h>
 #include <sys/user.h>
 #include <sys/wait.h>
 
-#include "live/node/faults/clock/clock.h"
 #include "live/node/faults/intercept/interrupts.h"
 #include "topo/program.h"
+#include "util/compat.h"
+#include "util/loop.h"
 #include "util/proc.h"
 #include "util/spawn.h"
 
@@ -25,7 +29,13 @@ static struct {
 	struct gn_intercept_settings *settings; /* NULL while the tracer is switched off */
 	bool reports;
 	uint64_t clock_offset; /* of clock_gettime() in the kernel's vDSO, or 0 */
-} tracer;
+	int proc;	       /* or AT_FDCWD for /proc */
+} tracer = { .proc = AT_FDCWD };
+
+void gn_clock_tracer_use_proc(int proc)
+{
+	tracer.proc = proc;
+}
 
 unsigned short gn_clock_filter(struct sock_filter code[GN_FILTER_EXTENSION_MAX])
 {
@@ -34,8 +44,17 @@ unsigned short gn_clock_filter(struct sock_filter code[GN_FILTER_EXTENSION_MAX])
 
 #ifdef __x86_64__
 
+#define INTERRUPT_SIGNAL (SIGRTMAX - 1) /* makes a tracer interrupt its call */
+
+/* Read a file of the proc file system into the array @text. */
+#define READ_PROC(text, fmt, ...) \
+	gn_proc_read(text, sizeof(text), tracer.proc, "%s" fmt, tracer.proc < 0 ? "/proc/" : "", __VA_ARGS__)
+
 enum {
-	RESTART = 513, /* ERESTARTNOINTR: the kernel repeats the call */
+	RESTART_IF_ASKED = 512, /* ERESTARTSYS */
+	RESTART,		/* ERESTARTNOINTR: the kernel repeats the call */
+	RESTART_UNLESS_HANDLED, /* ERESTARTNOHAND: it does so unless a signal handler runs */
+	RESUME = 516, /* ERESTART_RESTARTBLOCK: it continues to the old deadline, unseen by the filter */
 	CALL_STOP = SIGTRAP | 0x80,
 	INTERRUPT_STOP = SIGTRAP | PTRACE_EVENT_STOP << 8,
 	EXEC_STOP = SIGTRAP | PTRACE_EVENT_EXEC << 8,
@@ -43,6 +62,8 @@ enum {
 	CODE_SEGMENT = 0x33, /* of a 64-bit program */
 	SYSCALL_INSTRUCTION = 0x050f,
 	STACK_SIZE = 256 << 10,
+	ATTEMPTS = 3,
+	RETRY_US = 2000,
 };
 
 struct trace {
@@ -239,6 +260,127 @@ static const char *replace_vdso(struct trace *t)
 	return !set_registers(t, &t->registers) || is_done ? NULL : "it cannot open " GN_CLOCK_VDSO;
 }
 
+/* ---- the calls that a change of the clock may concern ---- */
+
+/* A thread's latest call, or the one that set a timer. The entry is free if it has no thread. */
+struct entry {
+	struct gn_timed_call call;
+	pid_t tracer;  /* the thread that traces the call; -1 while it starts; or 0 */
+	pid_t process; /* that has the timer */
+	int witness;   /* an epoll instance that lists a timerfd as long as any process has it; or -1 */
+};
+
+static struct table {
+	pthread_mutex_t lock; /* also held to convert and answer a call, and to attach to a thread */
+	struct entry *all;
+	size_t n, cap;
+	pid_t interrupted; /* the thread that visit() is waiting for */
+	bool is_watched;
+} table;
+
+static _Thread_local volatile pid_t traced;
+
+static void *watch_clock(void *unused);
+
+static bool has_thread(pid_t process, pid_t thread)
+{
+	return !tgkill(process, thread, 0) || errno != ESRCH;
+}
+
+static int id_of(const struct gn_timed_call *c)
+{
+	return (int)c->data.args[0];
+}
+
+static bool is_timerfd(const struct gn_timed_call *c)
+{
+	return c->data.nr == SYS_timerfd_settime;
+}
+
+/* Return the entry of the timer that @c names, or else that of its thread; or NULL. */
+static struct entry *find(const struct gn_timed_call *c, bool of_timer)
+{
+	for (struct entry *e = table.all; e < table.all + table.n; e++)
+		if (of_timer ? e->process && id_of(&e->call) == id_of(c) &&
+				       is_timerfd(&e->call) == is_timerfd(c) &&
+				       has_thread(e->process, c->thread)
+			     : !e->process && e->call.thread == c->thread)
+			return e;
+	return NULL;
+}
+
+static void forget(struct entry *e)
+{
+	gn_close_p(&e->witness);
+	*e = (struct entry){ .witness = -1 };
+}
+
+static bool is_obsolete(const struct entry *e)
+{
+	char text[1024];
+	struct gn_proc_stat st;
+
+	if (e->witness >= 0 && *READ_PROC(text, "self/fdinfo/%d", e->witness))
+		return !strstr(text, "tfd:");
+	gn_proc_stat_parse(READ_PROC(text, "%d/stat", (int)(e->process ?: e->call.thread)), &st);
+	return !st.state || (st.state == 'Z' && (!e->process || st.threads == 1));
+}
+
+/* Entries keep their indexes. Those of ended threads and timers are freed when the table is full. */
+static struct entry *add(const struct gn_timed_call *c)
+{
+	struct entry *e = find(&(struct gn_timed_call){ 0 }, false);
+
+	for (size_t i = 0; !e && table.n == table.cap && !table.interrupted && i < table.n; i++)
+		if (is_obsolete(&table.all[i]))
+			forget(&table.all[i]);
+	e = find(&(struct gn_timed_call){ 0 }, false) ?: GN_APPEND(table.all, table.n, table.cap);
+	*e = (struct entry){ *c, .witness = -1 };
+	return e;
+}
+
+static int borrow_timerfd(const struct entry *e)
+{
+	GN_CLEANUP(gn_close_p) int process = pidfd_open(e->process, 0);
+
+	return (int)syscall(SYS_pidfd_getfd, process, id_of(&e->call), 0);
+}
+
+static void remember_timer(const struct gn_timed_call *c)
+{
+	struct entry *e = find(c, true);
+	char status[256];
+
+	if (e)
+		forget(e);
+	if (!c->is_wall)
+		return;
+	const char *field = strstr(READ_PROC(status, "%d/status", (int)c->thread), "\nTgid:");
+
+	e = add(c);
+	e->process = field ? atoi(field + strlen("\nTgid:")) : c->thread;
+	GN_CLEANUP(gn_close_p) int fd = is_timerfd(c) ? borrow_timerfd(e) : -1;
+
+	if (fd >= 0 && (e->witness = epoll_create1(EPOLL_CLOEXEC)) >= 0)
+		epoll_ctl(e->witness, EPOLL_CTL_ADD, fd, &(struct epoll_event){ 0 });
+}
+
+/* Like gn_timed_call_convert(), with the table locked. The thread @by traces the call if that is needed. */
+static int convert_and_remember(struct gn_timed_call *c, pid_t by)
+{
+	const int r = gn_timed_call_convert(c);
+	pthread_t watcher;
+
+	*(find(c, false) ?: add(c)) = (struct entry){ *c, r > 0 ? by : 0, .witness = -1 };
+	if (c->kind == GN_WAIT_TIMER)
+		remember_timer(c);
+	if (!table.is_watched && (c->is_wall || c->kind == GN_WAIT_DEADLINE)) {
+		table.is_watched = !pthread_create(&watcher, NULL, watch_clock, NULL);
+		c->settings->has_missed_wait |= !table.is_watched && tracer.reports;
+	}
+	return r;
+}
+
 /* ---- tracing one call ---- */
 
 /* Without a fault, this is no failure yet. reach.c finds the process if it still exists when one begins. */
@@ -246,9 +388,10 @@ static void report(const struct gn_timed_call *c, const char *reason)
 {
 	char name[32];
 	struct gn_err why;
+	const bool is_precaution = c->data.nr == SYS_execve || c->data.nr == SYS_execveat ||
+				   (c->kind == GN_WAIT_TIMER && c->is_wall);
 
-	if (!tracer.reports ||
-	    (c->data.nr == SYS_execve || c->data.nr == SYS_execveat) > tracer.settings->has_clock_fault)
+	if (!tracer.reports || is_precaution > tracer.settings->has_clock_fault)
 		return;
 	gn_proc_read(name, sizeof(name), AT_FDCWD, "/proc/%d/comm", (int)c->thread);
 	gn_fail(&why, 0, "a clock fault cannot reach %.*s: %s", *name ? (int)strcspn(name, "\n") : INT_MAX,
@@ -276,8 +419,13 @@ static void trace_call(struct trace *t)
 	c->data.instruction_pointer = before.rip;
 	for (unsigned i = 0; i < 6; i++)
 		c->data.args[i] = *argument(&before, i + 1);
-	if (gn_timed_call_convert(c) <= 0 ||
-	    (c->position && !poke(t, copy, c->words, c->n_words * sizeof(*c->words))))
+	traced = c->thread;
+	pthread_sigmask(SIG_UNBLOCK, GN_SIGSET(INTERRUPT_SIGNAL), NULL);
+	pthread_mutex_lock(&table.lock);
+	const int r = convert_and_remember(c, gettid());
+
+	pthread_mutex_unlock(&table.lock);
+	if (r <= 0 || (c->position && !poke(t, copy, c->words, c->n_words * sizeof(*c->words))))
 		return;
 	unsigned long long *marked = argument(&changed, gn_timed_call_mark(c->data.nr));
 
@@ -298,6 +446,12 @@ static void trace_call(struct trace *t)
 		for (unsigned i = 1; i <= 6; i++)
 			*argument(&t->registers, i) = *argument(&before, i);
 		t->registers.rax = (uint64_t)gn_timed_call_finish(c, copy, (int64_t)t->registers.rax);
+		if (c->kind == GN_WAIT_DEADLINE && (int64_t)t->registers.rax == -RESUME)
+			t->registers.rax = (uint64_t)-RESTART_UNLESS_HANDLED;
+		if (c->kind == GN_WAIT_TIMER && gn_timed_call_is_outdated(c)) { /* repeat the call */
+			t->registers.rax = before.orig_rax;
+			t->registers.rip -= 2;
+		}
 		set_registers(t, &t->registers);
 	}
 }
@@ -308,6 +462,7 @@ static void *trace(void *context)
 {
 	GN_CLEANUP(gn_free_p) struct trace *t = context;
 	GN_CLEANUP(gn_close_p) int listener = t->listener;
+	const struct gn_timed_call first = t->call;
 
 	if (request(t, PTRACE_SEIZE, 0, PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC) < 0) {
 		give_up(t, "it is not dumpable, or a debugger traces it; try \"faults: preload\"");
@@ -321,6 +476,13 @@ static void *trace(void *context)
 		stop = next_stop(t);
 	if (stop == CALL_STOP && get_registers(t))
 		trace_call(t);
+	traced = 0;
+	pthread_mutex_lock(&table.lock);
+	struct entry *e = find(&first, false);
+
+	if (e)
+		forget(e);
+	pthread_mutex_unlock(&table.lock);
 	close(gn_steal_fd(&listener));
 	if (stop && t->was_guarded)
 		gn_guard_resume(t->call.thread, stop);
@@ -358,16 +520,242 @@ bool gn_clock_answer(int listener, const struct seccomp_notif *n)
 	struct trace t = { .call = { tracer.settings, (pid_t)n->pid, n->data, .arrived = gn_now() },
 			   .listener = listener,
 			   .id = n->id };
-	const int r = gn_timed_call_convert(&t.call);
+
+	pthread_mutex_lock(&table.lock);
+	const bool is_interrupted = t.call.thread == table.interrupted;
+	const int r = is_interrupted ? 0 : convert_and_remember(&t.call, -1);
 
 	if (r == 0)
-		gn_seccomp_reply(listener, n->id, 0);
+		gn_seccomp_reply(listener, n->id, is_interrupted ? -RESTART : 0);
 	else if (r < 0)
 		give_up(&t, "it is not dumpable");
 	else if (!start_thread(&t))
 		give_up(&t, "the node has too many threads or open files");
+	pthread_mutex_unlock(&table.lock);
 	return true;
 }
+
+/* ---- following a change of the clock, with the table locked ---- */
+
+/* Return false if the thread of @c is known to be in another call. User-Mode Linux does not tell. */
+static bool may_be_in(const struct gn_timed_call *c)
+{
+	char text[16];
+	const int number = atoi(READ_PROC(text, "%d/syscall", (int)c->thread));
+
+	return !*text || *text == 'r' /* running */ || number == c->data.nr || number == SYS_restart_syscall;
+}
+
+/* Stop @thread, apply @action to it and to the entry @index, and let its call start again. The table is
+ * unlocked meanwhile. Return: whether that succeeded. */
+static bool visit(pid_t thread, bool (*action)(struct trace *t, struct entry *e), size_t index)
+{
+	struct trace t = { .call.thread = thread };
+	const struct entry *latest = find(&t.call, false);
+
+	if (latest && (latest->tracer || (latest->call.kind == GN_WAIT_FRAGILE && may_be_in(&latest->call))))
+		return false;
+	const bool was_guarded = gn_guard_release(thread);
+	bool is_done = false;
+
+	if (!request(&t, PTRACE_SEIZE, 0, PTRACE_O_TRACESYSGOOD) && !request(&t, PTRACE_INTERRUPT, 0, 0)) {
+		table.interrupted = thread;
+		pthread_mutex_unlock(&table.lock);
+		const int stop = next_stop(&t);
+
+		pthread_mutex_lock(&table.lock);
+		table.interrupted = 0;
+		if (stop && get_registers(&t)) {
+			if (stop == INTERRUPT_STOP && (int64_t)t.registers.orig_rax >= 0 &&
+			    (int64_t)t.registers.rax == -EINTR)
+				t.registers.rax = (uint64_t)-RESTART_UNLESS_HANDLED;
+			is_done = action(&t, &table.all[index]);
+			set_registers(&t, &t.registers);
+		}
+		request(&t, PTRACE_DETACH, 0, (uint64_t)signal_of(stop));
+	}
+	if (was_guarded)
+		gn_guard_start(thread);
+	return is_done;
+}
+
+/* After a pause, the thread is in restart_syscall(2) or about to call it, with the registers of its wait. */
+static bool restart_wait(struct trace *t, struct entry *e)
+{
+	struct user_regs_struct *r = &t->registers;
+	const struct seccomp_data wait = e->call.data;
+
+	forget(e);
+	for (unsigned i = 0; i < 6; i++)
+		if (*argument(r, i + 1) != wait.args[i])
+			return true;
+	if ((int64_t)r->rax == -RESUME &&
+	    (r->orig_rax == (uint64_t)wait.nr || r->orig_rax == SYS_restart_syscall)) {
+		r->orig_rax = (uint64_t)wait.nr;
+		r->rax = (uint64_t)-RESTART_UNLESS_HANDLED;
+	} else if (r->rax == SYS_restart_syscall && (uint16_t)peek(t, r->rip) == SYSCALL_INSTRUCTION) {
+		r->rax = (uint64_t)wait.nr;
+	}
+	return true;
+}
+
+/* Like gn_clock_move_timer(), for the timer that @c set. */
+static bool move_timer(struct gn_timed_call *c, struct itimerspec *t)
+{
+	const int64_t now = (int64_t)gn_wall_now();
+	const struct gn_wall_clock from = c->clock;
+
+	while (!gn_wall_clock_read(c->settings, &c->clock))
+		sched_yield();
+	const bool is_armed = gn_clock_move_timer(&from, &c->clock, now, t);
+
+	memcpy(c->words, t, sizeof(*t));
+	return is_armed;
+}
+
+/* Only its own process can set a POSIX timer. That process may since have executed another program. */
+static bool move_posix_timer(struct trace *t, struct entry *e)
+{
+	struct trace at = *t;
+	const uint64_t id = e->call.data.args[0], copy = t->registers.rsp - RED_ZONE - sizeof(e->call.words);
+	uint64_t blocked, all = UINT64_MAX;
+	struct itimerspec left;
+
+	at.registers.rip = e->call.data.instruction_pointer - 2;
+	at.registers.orig_rax = UINT64_MAX;
+	if (!e->process || (uint16_t)peek(t, at.registers.rip) != SYSCALL_INSTRUCTION)
+		return true;
+	request(t, PTRACE_GETSIGMASK, sizeof(all), (uintptr_t)&blocked);
+	request(t, PTRACE_SETSIGMASK, sizeof(all), (uintptr_t)&all);
+	const bool is_done = !inject(&at, SYS_timer_gettime, (uint64_t[6]){ id, copy }) &&
+			     !gn_thread_read(t->call.thread, copy, &left, sizeof(left)) &&
+			     (!move_timer(&e->call, &left) ||
+			      (poke(t, copy, &left, sizeof(left)) &&
+			       !inject(&at, SYS_timer_settime,
+				       (uint64_t[6]){ id, TIMER_ABSTIME, copy, [5] = GN_CLOCK_MARK })));
+
+	request(t, PTRACE_SETSIGMASK, sizeof(all), (uintptr_t)&blocked);
+	return is_done;
+}
+
+/* Setting a timerfd discards the expirations that have not been read, so one is put back. */
+static bool move_timerfd(struct entry *e)
+{
+	GN_CLEANUP(gn_close_p) int fd = borrow_timerfd(e);
+	struct itimerspec left;
+
+	if (fd < 0 || timerfd_gettime(fd, &left) < 0)
+		return false;
+	if (!move_timer(&e->call, &left))
+		return true;
+	const bool has_expired = gn_wait_for(fd, POLLIN, 0);
+
+	return !timerfd_settime(fd, (int)e->call.data.args[1], &left, NULL) &&
+	       (!has_expired || !ioctl(fd, TIMERFD_SET_TICKS, &(uint64_t){ 1 }));
+}
+
+/* The filter does not stop read(2), so only one that is in progress can report a step. */
+static bool cancel_read(struct trace *t, struct entry *e)
+{
+	const bool is_reading = t->registers.orig_rax == SYS_read &&
+				(int)t->registers.rdi == id_of(&e->call) &&
+				(int64_t)t->registers.rax == -RESTART_IF_ASKED;
+
+	if (is_reading)
+		t->registers.rax = (uint64_t)-ECANCELED;
+	return is_reading;
+}
+
+/* Return: whether the entry @index now follows the clock, or need not. */
+static bool follow(size_t index)
+{
+	const struct entry e = table.all[index];
+	const struct gn_timed_call *c = &e.call;
+	const bool cancels = is_timerfd(c) && c->data.args[1] & TFD_TIMER_CANCEL_ON_SET &&
+			     c->clock.steps != c->settings->steps;
+
+	if (e.tracer)
+		return e.tracer < 0 || !tgkill(getpid(), e.tracer, INTERRUPT_SIGNAL);
+	if (!e.process)
+		return !may_be_in(c) || visit(c->thread, restart_wait, index);
+	if (!cancels && !c->words[0] && !c->words[1] &&
+	    c->words[2] + (double)c->words[3] / SECOND < (double)gn_wall_now() / SECOND)
+		return true; /* the timer has expired */
+	if (is_timerfd(c))
+		return (!cancels || visit(c->thread, cancel_read, index)) && move_timerfd(&table.all[index]);
+	return (has_thread(e.process, c->thread) && visit(c->thread, move_posix_timer, index)) ||
+	       visit(e.process, move_posix_timer, index);
+}
+
+static bool is_outdated(size_t index)
+{
+	return gn_timed_call_is_outdated(&table.all[index].call) && !is_obsolete(&table.all[index]);
+}
+
+/* A thread that was busy or exiting gets some time to finish. */
+static void *try_to_follow(void *context)
+{
+	const size_t index = *(size_t *)context;
+
+	pthread_mutex_lock(&table.lock);
+	for (unsigned attempt = 1; is_outdated(index) && !follow(index); attempt++) {
+		if (attempt == ATTEMPTS) {
+			tracer.settings->has_missed_wait |= tracer.reports;
+			break;
+		}
+		pthread_mutex_unlock(&table.lock);
+		usleep(RETRY_US);
+		pthread_mutex_lock(&table.lock);
+	}
+	pthread_mutex_unlock(&table.lock);
+	return NULL;
+}
+
+/* A thread that dies while it is traced remains until its tracer exits, so each entry gets a new tracer. */
+static void follow_all(bool of_timers)
+{
+	pthread_t thread;
+
+	for (size_t i = 0; i < table.n; i++) {
+		if ((of_timers ? !table.all[i].process : table.all[i].call.kind != GN_WAIT_DEADLINE) ||
+		    !is_outdated(i))
+			continue;
+		pthread_mutex_unlock(&table.lock);
+		if (pthread_create(&thread, NULL, try_to_follow, &i) || pthread_join(thread, NULL))
+			tracer.settings->has_missed_wait |= tracer.reports;
+		pthread_mutex_lock(&table.lock);
+	}
+}
+
+static void interrupt(int signal GN_UNUSED)
+{
+	if (traced)
+		ptrace(PTRACE_INTERRUPT, traced, NULL, NULL);
+}
+
+/* Timers come first, because a restarted wait may be traced, and its thread then cannot set them. */
+static void *watch_clock(void *unused)
+{
+	sigaction(INTERRUPT_SIGNAL, &(struct sigaction){ .sa_handler = interrupt, .sa_flags = SA_RESTART },
+		  NULL);
+	for (;;) {
+		const uint32_t sequence = tracer.settings->sequence;
+
+		pthread_mutex_lock(&table.lock);
+		follow_all(true);
+		follow_all(false);
+		pthread_mutex_unlock(&table.lock);
+		gn_clock_await_change(tracer.settings, sequence, NULL);
+	}
+	return unused;
+}
+
+static void clear_table(void)
+{
+	table = (struct table){ .lock = PTHREAD_MUTEX_INITIALIZER };
+}
+
+/* ---- choosing the mechanism ---- */
 
 static int try_tracing(const void *context GN_UNUSED, struct gn_err *err)
 {
@@ -411,6 +799,10 @@ bool gn_clock_is_traced(unsigned prepared GN_UNUSED)
 	return false;
 }
 
+static void clear_table(void)
+{
+}
+
 #endif
 
 /* The vDSO of User-Mode Linux, which lacks clock_getres(), only makes system calls. The filter would stop
@@ -424,6 +816,7 @@ void gn_clock_tracer_init(struct gn_intercept_settings *settings, bool reports)
 	tracer.settings = settings;
 	tracer.reports = reports;
 	tracer.clock_offset = clock ? (uintptr_t)clock - getauxval(AT_SYSINFO_EHDR) : 0;
+	pthread_atfork(NULL, NULL, clear_table); /* a fork serves other programs */
 	gn_call_filter_extend((struct gn_filter_extension){ gn_timed_calls_filter, gn_clock_answer });
 	/* The stops of traced threads need not wake the reaper. */
 	sigaction(SIGCHLD, &(struct sigaction){ .sa_handler = SIG_DFL, .sa_flags = SA_NOCLDSTOP }, NULL);

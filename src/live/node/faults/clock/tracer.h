@@ -8,8 +8,12 @@
  * The tracer is a thread because Yama lets only ancestors trace. A process serves only one node, so the state
  * is per process.
  *
- * Every runtime reads the clock through the vDSO. A deadline is converted once; a later change of the clock
- * does not move it. A node has either the tracer or preload.c, so no fault is applied twice.
+ * The process remembers each thread's latest call, and each timer with a deadline on the wall clock. One more
+ * thread sleeps until the clock changes. It then sets those timers again, and interrupts the waits whose
+ * deadlines have moved. The kernel restarts such a wait, so the filter stops it and it is converted again.
+ *
+ * Every runtime reads the clock through the vDSO. A node has either the tracer or preload.c, so no fault is
+ * applied twice.
  */
 #pragma once
 
@@ -21,6 +25,9 @@ bool gn_clock_is_traced(unsigned prepared);
 
 /* Switch the functions below on. With @reports, a process that a fault cannot reach fails the run. */
 void gn_clock_tracer_init(struct gn_intercept_settings *settings, bool reports);
+
+/* Name the proc file system, which stays open, in a process that has none at /proc. */
+void gn_clock_tracer_use_proc(int proc);
 
 /* Like gn_timed_calls_filter(), but write nothing unless the tracer is switched on. */
 unsigned short gn_clock_filter(struct sock_filter code[GN_FILTER_EXTENSION_MAX]);

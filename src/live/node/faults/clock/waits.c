@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/node/faults/clock/waits.h"
 
-#include <linux/futex.h>
 #include <sys/auxv.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/timerfd.h>
 #include <sys/uio.h>
-
-#include "live/node/faults/clock/clock.h"
 
 #define SLACK	      INT64_C(50000) /* ns; Linux's default timer slack, within which a wait is left alone */
 #define UNKNOWN_CLOCK INT_MAX
 
-enum { RESTART_BLOCK = 516, LOCK_PI2 = 13, VDSO_PAGES = 3 }; /* ERESTART_RESTARTBLOCK, FUTEX_LOCK_PI2 */
+enum { RESTART_BLOCK = 516, VDSO_PAGES = 3 }; /* ERESTART_RESTARTBLOCK */
 
 enum form {
 	NONE,
@@ -32,17 +29,19 @@ static const struct type {
 	enum form form;
 	uint8_t time, left; /* the timeout or deadline, and where the kernel stores the remaining time */
 	uint8_t clock, flags;
-	uint8_t mark; /* if the sixth argument is no int, and is used */
+	uint8_t mark;		/* if the sixth argument is no int, and is used */
+	enum gn_wait_kind kind; /* unless the call has a deadline */
 } types[] = {
 	{ SYS_futex, TIMESPEC, .time = 4 },
-	{ SYS_epoll_pwait, MILLISECONDS, .time = 4, .mark = 1 },
+	{ SYS_epoll_pwait, MILLISECONDS, .time = 4, .mark = 1, .kind = GN_WAIT_FRAGILE },
 	{ SYS_nanosleep, TIMESPEC, .time = 1, .left = 2 },
 	{ SYS_clock_nanosleep, TIMESPEC, .clock = 1, .flags = 2, .time = 3, .left = 4 },
 	{ SYS_ppoll, TIMESPEC, .time = 3, .left = 3 },
 	{ SYS_pselect6, TIMESPEC, .time = 5, .left = 5, .mark = 1 },
-	{ SYS_rt_sigtimedwait, TIMESPEC, .time = 3 },
-	{ SYS_timerfd_settime, TIMER, .flags = 2, .time = 3 },
-	{ SYS_timer_settime, TIMER, .flags = 2, .time = 3 },
+	{ SYS_rt_sigtimedwait, TIMESPEC, .time = 3, .kind = GN_WAIT_FRAGILE },
+	{ SYS_timerfd_settime, TIMER, .flags = 2, .time = 3, .kind = GN_WAIT_TIMER },
+	{ SYS_timer_settime, TIMER, .flags = 2, .time = 3, .kind = GN_WAIT_TIMER },
+	{ SYS_timer_delete, NONE, .kind = GN_WAIT_TIMER },
 	{ SYS_setitimer, INTERVAL_TIMER, .time = 2 },
 	{ SYS_clock_gettime, READING, .clock = 1 },
 	{ SYS_gettimeofday, READING, .time = 0 },
@@ -50,15 +49,15 @@ static const struct type {
 	{ SYS_execveat, NONE, .time = 0 },
 #ifdef __x86_64__
 	{ SYS_poll, MILLISECONDS, .time = 3 },
-	{ SYS_epoll_wait, MILLISECONDS, .time = 4 },
+	{ SYS_epoll_wait, MILLISECONDS, .time = 4, .kind = GN_WAIT_FRAGILE },
 	{ SYS_select, TIMEVAL, .time = 5, .left = 5 },
-	{ SYS_semtimedop, TIMESPEC, .time = 4 },
+	{ SYS_semtimedop, TIMESPEC, .time = 4, .kind = GN_WAIT_FRAGILE },
 	{ SYS_mq_timedsend, WALL_DEADLINE, .time = 5 },
 	{ SYS_mq_timedreceive, WALL_DEADLINE, .time = 5 },
 	{ SYS_alarm, ALARM, .time = 1 },
 	{ SYS_time, READING, .time = 0 },
-	{ 441 /* epoll_pwait2 */, TIMESPEC, .time = 4, .mark = 1 },
-	{ 449 /* futex_waitv */, WALL_DEADLINE, .time = 4, .clock = 5 },
+	{ 441 /* epoll_pwait2 */, TIMESPEC, .time = 4, .mark = 1, .kind = GN_WAIT_FRAGILE },
+	{ FUTEX_WAITV_CALL, WALL_DEADLINE, .time = 4, .clock = 5 },
 #endif
 };
 
@@ -100,13 +99,10 @@ unsigned short gn_timed_calls_filter(struct sock_filter code[GN_FILTER_EXTENSION
 		const unsigned short first = n++;
 
 		if (t->number == SYS_futex) {
-			const uint32_t waits = 1 << FUTEX_WAIT | 1 << FUTEX_WAIT_BITSET | 1 << FUTEX_LOCK_PI |
-					       1 << FUTEX_WAIT_REQUEUE_PI | 1 << LOCK_PI2;
-
 			code[n++] = LOW(2);
 			code[n++] = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 31);
 			code[n++] = (struct sock_filter)BPF_STMT(BPF_MISC | BPF_TAX, 0);
-			code[n++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_IMM, waits);
+			code[n++] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_IMM, FUTEX_WAITS);
 			code[n++] = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_RSH | BPF_X, 0);
 			code[n++] = IF(BPF_JSET, 1, 0, 7);
 		}
@@ -189,7 +185,8 @@ static int64_t true_deadline(const struct gn_intercept_settings *s, clockid_t ba
 					       shown_at_change(s, CLOCK_REALTIME) / 2
 			       ? CLOCK_REALTIME
 			       : CLOCK_MONOTONIC;
-	const int64_t at = s->clocks[base].since + gn_clock_true_length(s, shown - shown_at_change(s, base));
+	const int64_t at =
+		s->clocks[base].since + gn_clock_true_length(s->drift_ppm, shown - shown_at_change(s, base));
 
 	return GN_MAX(at, 1); /* 0 would disarm a timer */
 }
@@ -197,7 +194,7 @@ static int64_t true_deadline(const struct gn_intercept_settings *s, clockid_t ba
 /* The time that the call has been stopped is part of its timeout. */
 static int64_t true_timeout(const struct gn_timed_call *c, int64_t shown)
 {
-	const int64_t length = gn_clock_true_length(c->settings, shown);
+	const int64_t length = gn_clock_true_length(c->settings->drift_ppm, shown);
 
 	return llabs(length - shown) < SLACK ? shown : GN_MAX(length - (int64_t)(gn_now() - c->arrived), 1);
 }
@@ -223,6 +220,10 @@ static int convert(struct gn_timed_call *c, const struct type *t)
 	const bool is_deadline = find_clock(c, t, &base), is_absolute = is_deadline || t->form == READING;
 
 	c->position = c->n_words = 0;
+	if (is_deadline && base >= 0 && !is_timer(t)) {
+		c->kind = GN_WAIT_DEADLINE;
+		c->is_wall = base == CLOCK_REALTIME || base == CLOCK_TAI;
+	}
 	if (base < 0 ||
 	    (!s->drift_ppm && (!is_absolute || (base != UNKNOWN_CLOCK && !s->clocks[base].offset))))
 		return 0;
@@ -243,10 +244,11 @@ static int convert(struct gn_timed_call *c, const struct type *t)
 		return r == -EPERM ? r : 0; /* the call itself reports a bad address */
 	for (unsigned i = 0; i < c->n_words; i += 2) {
 		const int64_t shown = from_words(c->words + i, unit);
-		const int64_t actual = shown <= 0	    ? shown
-				       : i + 2 < c->n_words ? gn_clock_true_length(s, shown) /* an interval */
-				       : is_deadline	    ? true_deadline(s, base, shown)
-							    : true_timeout(c, shown);
+		const int64_t actual = shown <= 0 ? shown
+				       : i + 2 < c->n_words
+					       ? gn_clock_true_length(s->drift_ppm, shown) /* an interval */
+				       : is_deadline ? true_deadline(s, base, shown)
+						     : true_timeout(c, shown);
 
 		if (actual != shown) {
 			to_words(is_timer(t) ? GN_MAX(actual, unit) : actual, unit,
@@ -257,27 +259,47 @@ static int convert(struct gn_timed_call *c, const struct type *t)
 	return c->position != 0;
 }
 
+/* c->words has the setting of the timer. Programs cancel on a step with the latest possible deadline. */
+static bool sets_wall_timer(const struct gn_timed_call *c, const struct type *t)
+{
+	const int64_t now = (int64_t)gn_wall_now() + c->settings->clocks[CLOCK_REALTIME].offset;
+
+	return argument(c, t->flags) & TIMER_ABSTIME && c->words[2] > now / SECOND / 2 &&
+	       (c->words[2] < SECONDS_MAX || argument(c, t->flags) & TFD_TIMER_CANCEL_ON_SET);
+}
+
 int gn_timed_call_convert(struct gn_timed_call *c)
 {
 	const struct type *t = type_of(c->data.nr);
 
+	c->kind = t ? t->kind : GN_WAIT_OTHER;
+	c->is_wall = false;
 	if (!t || t->form == NONE)
-		return t != NULL;
+		return t && c->kind != GN_WAIT_TIMER;
 	if (t->form == ALARM)
 		c->settings->has_periodic_timer |= c->settings->drift_ppm != 0;
 	if (t->form == ALARM || (t->form == INTERVAL_TIMER && (int)argument(c, 1) != ITIMER_REAL))
 		return 0;
-	if (is_timer(t) && !gn_thread_read(c->thread, argument(c, t->time), c->words, sizeof(c->words)))
-		c->settings->has_periodic_timer |= c->words[0] || c->words[1];
+	if (is_timer(t) && !gn_thread_read(c->thread, argument(c, t->time), c->words, sizeof(c->words))) {
+		c->is_wall = sets_wall_timer(c, t);
+		c->settings->has_periodic_timer |= !c->is_wall && (c->words[0] || c->words[1]);
+	}
 	/* The number of attempts is bounded, because the main process may be stopped during a change. */
 	for (unsigned attempt = 0;; attempt++) {
-		const uint32_t sequence = c->settings->sequence;
+		const bool is_stable = gn_wall_clock_read(c->settings, &c->clock);
 		const int r = convert(c, t);
 
-		if (attempt == 1000 || (!(sequence & 1) && sequence == c->settings->sequence))
-			return r;
+		/* Only a tracer can tell whether the clock changes before the timer is set. */
+		if (attempt == 1000 || (is_stable && c->clock.sequence == c->settings->sequence))
+			return r ?: c->kind == GN_WAIT_TIMER && c->is_wall;
 		usleep(SLACK / 1000);
 	}
+}
+
+bool gn_timed_call_is_outdated(const struct gn_timed_call *c)
+{
+	return (c->is_wall && c->clock.steps != c->settings->steps) ||
+	       ((c->is_wall || c->kind == GN_WAIT_DEADLINE) && c->clock.drift_ppm != c->settings->drift_ppm);
 }
 
 /* ---- after the call ---- */
@@ -317,8 +339,8 @@ int64_t gn_timed_call_finish(const struct gn_timed_call *c, uint64_t copy, int64
 		return result;
 	const int64_t left = from_words(words, unit);
 
-	if (left >= 0 && left <= TIMEOUT_MAX) {
-		to_words(left + gn_clock_gain(left, c->settings->drift_ppm), unit, words);
+	if (left >= 0) {
+		to_words(gn_clock_shown_length(c->settings->drift_ppm, left), unit, words);
 		write_words(c, argument(c, t->left), words, 2);
 	}
 	return result;

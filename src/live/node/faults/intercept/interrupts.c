@@ -27,8 +27,12 @@ static struct {
 		_Atomic pid_t own;    /* the ID of its guard */
 	} all[GUARDS_MAX];
 	_Atomic bool has_debugger;
-	sem_t attached;
 } guards;
+
+struct start {
+	pid_t thread;
+	sem_t attached;
+};
 
 static _Thread_local volatile sig_atomic_t is_released;
 
@@ -149,12 +153,12 @@ static void watch(void)
 	forget(0);
 }
 
-static void *attach(void *id)
+static void *attach(void *context)
 {
-	const pid_t thread = (pid_t)(intptr_t)id;
-	const bool is_attached = !ptrace(PTRACE_SEIZE, thread, NULL, OPTIONS) && claim(thread);
+	struct start *s = context;
+	const bool is_attached = !ptrace(PTRACE_SEIZE, s->thread, NULL, OPTIONS) && claim(s->thread);
 
-	sem_post(&guards.attached);
+	sem_post(&s->attached);
 	if (is_attached)
 		watch();
 	return NULL;
@@ -167,27 +171,28 @@ void gn_guard_resume(pid_t thread, int stop)
 	watch();
 }
 
-/* ---- in the thread that serves the filter ---- */
+/* ---- in the other threads of the supervisor ---- */
 
 static void wake(int signal GN_UNUSED)
 {
 	is_released = true;
 }
 
-static void start_guard(pid_t thread)
+void gn_guard_start(pid_t thread)
 {
+	struct start s = { .thread = thread };
 	pthread_attr_t attributes;
 	pthread_t own;
 
 	if (guard_of(thread))
 		return;
 	sigaction(WAKE_SIGNAL, &(struct sigaction){ .sa_handler = wake }, NULL);
-	sem_init(&guards.attached, 0, 0);
+	sem_init(&s.attached, 0, 0);
 	pthread_attr_init(&attributes);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
 	pthread_attr_setstacksize(&attributes, STACK_SIZE);
-	if (!pthread_create(&own, &attributes, attach, (void *)(intptr_t)thread))
-		TEMP_FAILURE_RETRY(sem_wait(&guards.attached));
+	if (!pthread_create(&own, &attributes, attach, &s))
+		TEMP_FAILURE_RETRY(sem_wait(&s.attached));
 	pthread_attr_destroy(&attributes);
 }
 
@@ -205,7 +210,7 @@ bool gn_guard_release(pid_t thread)
 	while (own && !tgkill(getpid(), own, WAKE_SIGNAL))
 		usleep(20);
 	while (n && !guards.has_debugger)
-		start_guard(others[--n]);
+		gn_guard_start(others[--n]);
 	return own;
 }
 
@@ -236,7 +241,7 @@ void gn_guard_caller(const struct gn_call *c)
 			gn_guard_release(guards.all[i].thread);
 	} else if (installs_interrupting_handler(c)) {
 		GN_EACH_PID (it, "/proc/%d/task", (int)thread)
-			start_guard(it.pid);
+			gn_guard_start(it.pid);
 	}
 }
 

@@ -16,6 +16,9 @@
  * can have only one tracer. */
 void gn_guard_caller(const struct gn_call *c);
 
+/* Give @thread a guard, unless it has one. */
+void gn_guard_start(pid_t thread);
+
 /* End the guard of @thread. Return: whether it had one. */
 bool gn_guard_release(pid_t thread);
 

@@ -64,12 +64,15 @@ struct gn_shadow {
 };
 
 struct gn_intercept_settings {
-	/* A sequence lock for the clock settings: odd while the main process changes them. */
+	/* A sequence lock for the clock settings: odd while the main process changes them. It is also a
+	 * futex, which that process wakes after each change. */
 	_Atomic uint32_t sequence;
 	_Atomic uint32_t has_clock_fault;
+	_Atomic uint32_t steps; /* how often the wall clock has jumped */
 	_Atomic int64_t drift_ppm;
 	struct gn_clock_error clocks[GN_CLOCK_IDS]; /* by clockid_t */
 	_Atomic uint32_t has_periodic_timer;	    /* the tracer has seen a program start one */
+	_Atomic uint32_t has_missed_wait;	    /* it could not make a wait or a timer follow a change */
 
 	uint32_t prepared;	       /* mask of enum gn_preparation */
 	_Atomic uint32_t disk_changes; /* incremented after each change of the rules */
