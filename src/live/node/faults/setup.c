@@ -22,7 +22,7 @@
 #define CLONE_NEWTIME 0x80
 #endif
 
-#define SCAN_INTERVAL (100 * GN_MSEC) /* between checks of the processes during a clock fault */
+#define SCAN_INTERVAL (100 * GN_MSEC) /* between checks of the processes that need the library */
 #define TIME_OFFSETS  "/proc/self/timens_offsets"
 
 /* These files exist in a node that has a time namespace or a filter, to tell `gossipnet exec`. */
@@ -39,7 +39,6 @@ static struct {
 	/* The remaining fields belong to the monitor. */
 	struct gn_event_loop loop;
 	struct gn_descriptor listeners;
-	struct gn_timer scan;
 } sandbox = { .log.fd = -1, .log.shadows = -1, .socket = -1 };
 
 /* ---- files and namespaces ---- */
@@ -189,14 +188,23 @@ static void on_listener(struct gn_descriptor *d)
 		gn_disk_serve(&sandbox.loop, listener, &sandbox.log);
 }
 
-static void on_scan(struct gn_timer *timer)
+/* The tracer itself reports the programs that start during a fault, so one check after a change suffices. */
+static void *scan(void *argument)
 {
+	struct gn_intercept_settings *s = sandbox.log.settings;
+	const struct timespec interval = gn_timespec(SCAN_INTERVAL);
 	struct gn_err why;
 
-	if (sandbox.log.settings->has_clock_fault &&
-	    gn_clock_reaches_processes("/proc", sandbox.is_traced, &why) < 0)
-		gn_intercept_report(sandbox.log.settings, &why);
-	gn_timer_set(&sandbox.loop, timer, gn_now() + SCAN_INTERVAL);
+	for (;;) {
+		const uint32_t sequence = s->sequence;
+
+		nanosleep(&interval, NULL);
+		if (s->has_clock_fault && gn_clock_reaches_processes("/proc", sandbox.is_traced, &why) < 0)
+			gn_intercept_report(s, &why);
+		if (sandbox.is_traced || !s->has_clock_fault)
+			gn_clock_await_change(s, sequence, NULL);
+	}
+	return argument;
 }
 
 static void *monitor(void *argument GN_UNUSED)
@@ -219,12 +227,11 @@ int gn_intercept_start_monitor(void)
 	if (r < 0)
 		return r;
 	sandbox.listeners = (struct gn_descriptor){ .fd = sandbox.listeners.fd, .on_ready = on_listener };
-	sandbox.scan = (struct gn_timer){ .on_expire = on_scan };
-	if (sandbox.prepared & GN_PREPARED_CLOCK)
-		gn_timer_set(&sandbox.loop, &sandbox.scan, gn_now() + SCAN_INTERVAL);
 	r = gn_descriptor_watch(&sandbox.loop, &sandbox.listeners, EPOLLIN);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
+	if (r == 0 && sandbox.prepared & GN_PREPARED_CLOCK)
+		r = -pthread_create(&thread, NULL, scan, NULL);
 	if (r == 0)
 		r = -pthread_create(&thread, NULL, monitor, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);

@@ -25,8 +25,8 @@ int gn_intercept_mount(const struct gn_node *n, int settings, const struct gn_pr
 
 /*
  * Start the monitor, unless it is running: a thread that answers the write and sync calls of the sandbox's
- * programs, and checks that a clock fault reaches them. Call this without privileges, before each fork of a
- * program. Return: 0 or a negative errno.
+ * programs, and one that checks that a clock fault reaches them. Call this without privileges, before each
+ * fork of a program. Return: 0 or a negative errno.
  */
 int gn_intercept_start_monitor(void);
 
