@@ -128,7 +128,8 @@ static void scan(struct file *file, struct scanned_file *ret)
 static const struct scanned_file *scan_once(struct file *file)
 {
 	static LIST_HEAD(scanned);
-	const struct inode *inode = file_inode(file);
+	/* Containers share the files of an image, although each has its own overlay. */
+	const struct inode *inode = d_real_inode(file->f_path.dentry);
 	const struct timespec64 mtime = inode_get_mtime(inode);
 	struct scanned_file *s;
 
