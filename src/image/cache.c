@@ -113,6 +113,8 @@ static struct entry_path entry_path(const char *part, const char *key)
 
 int gn_image_cache_hold(const struct gn_image_cache *c, const char *key)
 {
+	if (!*key || key[strspn(key, "0123456789abcdef")]) /* a replay takes keys from a result */
+		return -ENOENT;
 	const int fd = gn_held_dir_lock(c->dir, entry_path("layers", key).text, LOCK_SH);
 
 	if (fd >= 0)
@@ -203,12 +205,13 @@ static uint64_t image_size(const struct gn_image_cache *c, const json_t *record)
 	uint64_t total = 0;
 
 	for (size_t i = 0; i < json_array_size(layers); i++) {
-		const uint64_t bytes =
-			gn_image_cache_layer_size(c, gn_json_get_str(json_array_get(layers, i), "key"));
+		const char *key = gn_json_get_str(json_array_get(layers, i), "key");
+		const uint64_t bytes = gn_image_cache_layer_size(c, key);
 
 		if (!bytes)
 			return 0;
-		total += bytes;
+		if (strcmp(key, gn_json_get_str(json_array_get(layers, i + 1), "key")))
+			total += bytes; /* all layers of a packed image have one key */
 	}
 	return total;
 }

@@ -4,6 +4,7 @@
  *
  *	layers/KEY/root/	an unpacked layer
  *	layers/KEY/archive	or else the archive of a layer, for other machines
+ *	layers/KEY/erofs	or else a packed image or copy of bind mounts, for the guest kernel
  *	layers/KEY/size		its size in bytes
  *	records/KEY		what a source last resolved to, in JSON
  *	tmp/			work in progress, and layers that are being removed

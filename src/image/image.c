@@ -3,6 +3,7 @@
 #include "image/image.h"
 
 #include "image/layers.h"
+#include "image/packed.h"
 #include "util/json_fields.h"
 #include "util/log.h"
 #include "util/printable.h"
@@ -12,6 +13,7 @@
 enum { ATTEMPTS = 4 };
 
 const struct gn_container_ids gn_image_as_archives = { .users.root = UINT32_MAX };
+const struct gn_container_ids gn_image_as_packed = { .groups.root = UINT32_MAX };
 
 struct cached_image {
 	struct gn_image image; /* points into @record and @arena */
@@ -40,10 +42,13 @@ static void cached_image_free_p(struct cached_image **c)
 	gn_image_free((struct gn_image *)*c);
 }
 
-static bool hold_layers(const struct gn_fetch *f, struct cached_image *c)
+/* Without @f->cache, all layers are at @path. */
+static bool hold_layers(const struct gn_fetch *f, const char *path, struct cached_image *c)
 {
 	const struct gn_image_cache *cache = f->cache;
-	const char *content = f->ids == &gn_image_as_archives ? "archive" : "root";
+	const char *content = f->ids == &gn_image_as_archives ? "archive"
+			      : f->ids == &gn_image_as_packed ? GN_PACKED_FILE
+							      : "root";
 	const json_t *list = json_object_get(c->record, "layers");
 
 	for (size_t i = 0; i < json_array_size(list) && i < GN_IMAGE_LAYERS_MAX; i++) {
@@ -51,30 +56,53 @@ static bool hold_layers(const struct gn_fetch *f, struct cached_image *c)
 		const char *key = gn_json_get_str(layer, "key");
 
 		c->layers[i].diff_id = gn_json_get_str(layer, "diff_id");
-		c->layers[i].path = gn_arena_format(&c->arena, "%s/layers/%s/%s", cache->path, key, content);
-		if ((c->holds[i] = gn_image_cache_hold(cache, key)) < 0)
+		c->layers[i].path =
+			cache ? gn_arena_format(&c->arena, "%s/layers/%s/%s", cache->path, key, content)
+			      : gn_arena_format(&c->arena, "%s", path);
+		if ((c->holds[i] = cache ? gn_image_cache_hold(cache, key) : -1) < 0 && cache)
 			return false;
 		c->image.n_layers++;
 	}
 	return c->image.n_layers > 0;
 }
 
-/* Replace *@image by what the cache has now, which is NULL if the record or one of its layers is missing. */
-static void load(struct gn_fetch *f, struct cached_image **image)
+/* Take the reference to @record. Return NULL if that is NULL, or if one of its layers is missing. */
+static struct cached_image *from_record(const struct gn_fetch *f, json_t *record, const char *path)
 {
-	GN_CLEANUP(cached_image_free_p) struct cached_image *old GN_UNUSED = gn_steal_ptr(image);
 	GN_CLEANUP(cached_image_free_p) struct cached_image *c = gn_alloc(1, sizeof(*c));
 
-	f->cached = NULL;
-	if (!(c->record = gn_image_cache_read(f->cache, f->key.text)) || !hold_layers(f, c) ||
+	if (!(c->record = record) || !hold_layers(f, path, c) ||
 	    gn_image_config_parse(json_object_get(c->record, "settings"), &c->arena, &c->image.config, NULL))
-		return;
+		return NULL;
 	c->image.id = gn_json_get_str(c->record, "id");
 	c->image.digest = json_string_value(json_object_get(c->record, "digest"));
 	c->image.origin = "cache";
 	c->image.layers = c->layers;
-	f->cached = c->record;
-	*image = gn_steal_ptr(&c);
+	return gn_steal_ptr(&c);
+}
+
+/* Replace *@image by what the cache has now. */
+static void load(struct gn_fetch *f, struct cached_image **image)
+{
+	GN_CLEANUP(cached_image_free_p) struct cached_image *old GN_UNUSED = gn_steal_ptr(image);
+
+	*image = from_record(f, gn_image_cache_read(f->cache, f->key.text), NULL);
+	f->cached = *image ? (*image)->record : NULL;
+}
+
+json_t *gn_image_record(const struct gn_image *image)
+{
+	return ((const struct cached_image *)image)->record;
+}
+
+struct gn_image *gn_image_restore(json_t *record, const char *path)
+{
+	GN_CLEANUP(gn_image_cache_close) struct gn_image_cache cache = { .dir = -1 };
+	const struct gn_fetch f = { .ids = &gn_image_as_packed, .cache = path ? NULL : &cache };
+
+	return !path && gn_image_cache_open(&cache, false, NULL)
+		       ? NULL
+		       : (struct gn_image *)from_record(&f, json_incref(record), path);
 }
 
 /* ---- identifying the source and its current state ---- */
@@ -212,7 +240,7 @@ static int get(struct gn_fetch *f, struct cached_image **image, struct gn_err *e
 
 void gn_image_write_offer(const void *image, FILE *f)
 {
-	json_dumpf(((const struct cached_image *)image)->record, f, JSON_COMPACT);
+	json_dumpf(gn_image_record(image), f, JSON_COMPACT);
 }
 
 static int download_layer(const struct gn_image_sender *sender, uint32_t layer, const char *directory,

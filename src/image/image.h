@@ -37,6 +37,19 @@ int gn_image_get(const struct gn_image_source *source, const struct gn_container
 		 struct gn_image **ret, struct gn_err *err);
 struct gn_image *gn_image_free(struct gn_image *image);
 
+/* ---- images for the guest kernel ---- */
+
+/* With these IDs, gn_image_get() packs all layers into one file (image/packed.h), whose key each layer has.
+ */
+extern const struct gn_container_ids gn_image_as_packed;
+
+/* Return the borrowed record of @image; see image/fetch.h. */
+json_t *gn_image_record(const struct gn_image *image);
+
+/* Return the packed image of an earlier @record, whose layers are at the mount point @path. If @path is NULL,
+ * the image is held in the cache instead. Return NULL if the cache lacks it, or if @record is invalid. */
+struct gn_image *gn_image_restore(json_t *record, const char *path);
+
 /* ---- sending an image to another machine ---- */
 
 /*

@@ -7,6 +7,7 @@
 #include <sys/sendfile.h>
 
 #include "image/image.h"
+#include "image/packed.h"
 #include "util/json_fields.h"
 #include "util/log.h"
 
@@ -171,11 +172,49 @@ static int add_layer(struct progress *s, const struct gn_image_file *file, json_
 	return 0;
 }
 
+/* Return: a descriptor that holds the new packed image @key, or -Exxx. */
+static int pack(const struct progress *s, const struct gn_manifest *m, const char *key, struct gn_err *err)
+{
+	GN_CLEANUP(gn_packed_done) struct gn_packed packed;
+	int r = gn_packed_init(&packed, s->request->cache, err);
+
+	gn_log(GN_LOG_INFO, "packing %s for the guest kernel", s->request->source->text);
+	for (const struct gn_image_file *file = m->layers; !r && file < m->layers + m->n_layers; file++) {
+		struct gn_blob blob = { .fd = -1 };
+		struct gn_sha256 hash;
+
+		r = gn_bundle_find(s->bundle, file->path, &blob, err) ?: check_compressed(file, blob, err)
+			    ?: gn_packed_add_layer(&packed, blob, &hash, err)
+			    ?: gn_digest_check("the content", file->diff_id, &hash, err);
+		gn_close_p(&blob.fd);
+		if (r)
+			gn_wrap(err, r, "layer %td", file - m->layers + 1);
+	}
+	return r ?: gn_packed_finish(&packed, key, err);
+}
+
+static int add_packed(struct progress *s, const struct gn_manifest *m, json_t *list, struct gn_err *err)
+{
+	const struct gn_sha256 key = gn_layers_key(s->request->ids, m->config.digest);
+	int held = gn_image_cache_hold(s->request->cache, key.text);
+
+	if (held < 0 && (held = pack(s, m, key.text, err)) < 0)
+		return held;
+	for (uint32_t i = 0; i < GN_MAX(m->n_layers, 1); i++)
+		gn_json_add(list, NULL,
+			    json_pack("{ss ss}", "key", key.text, "diff_id",
+				      (m->n_layers ? &m->layers[i] : &empty_layer)->diff_id));
+	return gn_image_cache_layer_size(s->request->cache, key.text) > s->request->cache->limit ? -EDQUOT
+												 : 0;
+}
+
 int gn_layers_add(const struct gn_fetch *request, const struct gn_manifest *m, const struct gn_bundle *bundle,
 		  json_t *list, struct gn_err *err)
 {
 	struct progress s = { .request = request, .bundle = bundle, .n_layers = m->n_layers };
 
+	if (request->ids == &gn_image_as_packed)
+		return add_packed(&s, m, list, err);
 	for (uint32_t i = 0; i < m->n_layers; i++) {
 		const int r = add_layer(&s, &m->layers[i], list, err);
 

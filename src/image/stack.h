@@ -14,6 +14,11 @@
 
 #include "util/util.h"
 
+/* The beginnings of special names in the archive of a layer. */
+#define GN_WHITEOUT	 ".wh."
+#define GN_AUFS_METADATA ".wh..wh."
+#define GN_OPAQUE_MARKER ".wh..wh..opq"
+
 enum { GN_IMAGE_LAYERS_MAX = 128, GN_IMAGE_DEPTH_MAX = 128 };
 
 struct gn_stack {

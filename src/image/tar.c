@@ -202,21 +202,22 @@ int gn_tar_read(struct gn_blob blob, struct gn_tar_options options,
 
 int gn_tar_extract(struct gn_tar *t, int fd, struct gn_err *err)
 {
-	const la_int64_t size = lib.archive_entry_size(t->entry);
+	const la_int64_t size = lib.archive_entry_size(t->entry), start = lseek(fd, 0, SEEK_CUR);
 	la_int64_t offset, end = 0;
 	const void *block;
 	size_t n;
 	int r;
 
 	while ((r = lib.archive_read_data_block(t->parser, &block, &n, &offset)) == ARCHIVE_OK) {
-		if ((offset != end && lseek(fd, offset, SEEK_SET) < 0) || gn_write_all(fd, block, n))
+		if ((offset != end && lseek(fd, start + offset, SEEK_SET) < 0) || gn_write_all(fd, block, n))
 			return gn_fail(err, -errno, "cannot write to the cache: %m");
 		end = offset + (la_int64_t)n;
 	}
 	if (r != ARCHIVE_EOF)
 		return fail(t, t->parser, err);
-	return end == size || !ftruncate(fd, size) ? 0
-						   : gn_fail(err, -errno, "cannot write to the cache: %m");
+	return end == size || !ftruncate(fd, start + size)
+		       ? 0
+		       : gn_fail(err, -errno, "cannot write to the cache: %m");
 }
 
 bool gn_tar_next_xattr(struct gn_tar *t, const char **ret_name, const void **ret_value, size_t *ret_size)

@@ -43,7 +43,8 @@ int gn_tar_read(struct gn_blob blob, struct gn_tar_options options,
 			     struct gn_err *err),
 		void *context, struct gn_sha256 *ret_hash, struct gn_err *err);
 
-/* Write the contents of the current entry to the empty file @fd, keeping the holes of a sparse file. */
+/* Write the contents of the current entry at the offset of @fd, which is not before its end. The holes of a
+ * sparse file stay. */
 int gn_tar_extract(struct gn_tar *tar, int fd, struct gn_err *err);
 
 /* Get the next extended attribute of the current entry. Return: false after the last one. */

@@ -9,10 +9,6 @@
 #include "image/layers.h"
 #include "util/log.h"
 
-#define WHITEOUT      ".wh."
-#define AUFS_METADATA ".wh..wh."
-#define OPAQUE_MARKER ".wh..wh..opq"
-
 /* Every entry counts as at least one block, so the size limit also bounds the number of entries. */
 enum { ENTRY_BYTES = 4096, NOBODY = 65534 };
 
@@ -207,10 +203,10 @@ static int add(struct unpacker *u, int dir, const char *name, char *path, struct
 {
 	const struct gn_tar_entry *e = u->entry;
 
-	if (!strcmp(name, OPAQUE_MARKER))
+	if (!strcmp(name, GN_OPAQUE_MARKER))
 		return fail(gn_stack_make_opaque(dir, "."), err);
-	if (starts_with(name, WHITEOUT))
-		return add_whiteout(&u->job->stack, dir, name + strlen(WHITEOUT), path, err);
+	if (starts_with(name, GN_WHITEOUT))
+		return add_whiteout(&u->job->stack, dir, name + strlen(GN_WHITEOUT), path, err);
 	if (e->hard_link)
 		return add_hard_link(u, dir, name, err);
 	int r = fail(S_ISDIR(e->mode) ? gn_stack_mkdir(dir, name) : gn_stack_unlink(dir, name), err);
@@ -236,10 +232,10 @@ static int unpack_entry(struct unpacker *u, struct gn_err *err)
 	struct stat before;
 	int r = find_place(u->entry->path, &p, err);
 
-	if (r || !*p.name || starts_with(p.parent, AUFS_METADATA) ||
-	    (starts_with(p.name, AUFS_METADATA) && strcmp(p.name, OPAQUE_MARKER)))
+	if (r || !*p.name || starts_with(p.parent, GN_AUFS_METADATA) ||
+	    (starts_with(p.name, GN_AUFS_METADATA) && strcmp(p.name, GN_OPAQUE_MARKER)))
 		return r;
-	if ((S_ISCHR(u->entry->mode) || S_ISBLK(u->entry->mode)) && !starts_with(p.name, WHITEOUT))
+	if ((S_ISCHR(u->entry->mode) || S_ISBLK(u->entry->mode)) && !starts_with(p.name, GN_WHITEOUT))
 		return skip_device(u, &p, err);
 	job->stack.made_directories = 0;
 	GN_CLEANUP(gn_close_p) int dir = gn_stack_enter(&job->stack, p.parent, path);
