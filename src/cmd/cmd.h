@@ -232,6 +232,7 @@ enum gn_purpose {
 	GN_LOAD_TO_CHECK,    /* for either kind of run */
 	GN_LOAD_TO_SIMULATE, /* Compose projects are refused */
 	GN_LOAD_TO_RUN,	     /* see gn_load_options.live */
+	GN_LOAD_TO_REPLAY,   /* see gn_load_options.is_replay */
 	GN_LOAD_TO_SUBMIT,   /* for a live run that nobody can interrupt */
 	GN_LOAD_TO_HUNT,     /* for simulated or live runs that must end by themselves */
 };

@@ -86,9 +86,12 @@ int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpos
 		.translate = translate,
 		.expand_compose = purpose == GN_LOAD_TO_SIMULATE ? NULL : gn_compose_expand,
 		.compose = { o->files, o->profiles, o->env_files, o->trust,
-			     purpose != GN_LOAD_TO_SUBMIT && purpose != GN_LOAD_TO_HUNT },
+			     purpose != GN_LOAD_TO_SUBMIT && purpose != GN_LOAD_TO_HUNT,
+			     .needs_end = o->virtual_time },
 		.regions = o->regions,
-		.live = purpose == GN_LOAD_TO_RUN || purpose == GN_LOAD_TO_SUBMIT,
+		.live = purpose == GN_LOAD_TO_RUN || purpose == GN_LOAD_TO_SUBMIT ||
+			purpose == GN_LOAD_TO_REPLAY,
+		.is_replay = purpose == GN_LOAD_TO_REPLAY,
 		.read_table = gn_network_matrix_read,
 	};
 

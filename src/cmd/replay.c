@@ -36,7 +36,7 @@ int cmd_replay(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 
 	load.sets = (const char *[]){ "capture=true" };
 	load.n_sets = o->capture;
-	r = gn_options_load(&load, file, GN_LOAD_TO_RUN, &t, err);
+	r = gn_options_load(&load, file, GN_LOAD_TO_REPLAY, &t, err);
 	if (r)
 		return r;
 	if (!o->output)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config/units.h"
+#include "live/environment/environment.h"
 #include "live/node/container/container.h"
 #include "live/roles/start.h"
 #include "metrics/evidence.h"
@@ -343,7 +344,7 @@ static int load_images(const struct gn_subject *s, struct gn_err *err)
 		return 0;
 	const int r = s->options.trust ? 0 : gn_live_check_trust(s->topology, err);
 
-	return r ? r : gn_containers_load(s->topology, err);
+	return r ? r : gn_environment_load_images(s->topology, s->options.kernel, err);
 }
 
 int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_subject **ret,

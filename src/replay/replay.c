@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "live/node/container/container.h"
 #include "live/uml/virtual_kernel.h"
 #include "report/format.h"
 #include "store/directory.h"
@@ -155,8 +156,10 @@ int gn_replay(const char *original, struct gn_live_options o, FILE *out, struct 
 	o.kernel = GN_VIRTUAL_KERNEL;
 	o.kernel_release = release;
 	o.trace = TRACE;
-	int r = execute(&o, err) ?: gn_first_different_row(original, o.output, until, &row, err);
+	int r = gn_containers_recall(o.topology, original, o.trust, err);
 
+	if (!r)
+		r = execute(&o, err) ?: gn_first_different_row(original, o.output, until, &row, err);
 	if (!r && o.replay.stops)
 		r = print_stopped(o.output, until, out, err);
 	if (!row)

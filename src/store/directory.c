@@ -17,9 +17,9 @@
 /* SQLite limits paths to 512 bytes, including the names of its log and journal files. */
 #define DIR_PATH_MAX 490
 
-static const char *const files[] = { "run.db",	       "run.db-wal",	 "run.db-shm",
-				     "run.db-journal", "topology.yaml",	 "log",
-				     "report.html",    "packets.pcapng", GN_START_FAILED };
+static const char *const files[] = { "run.db",	      "run.db-wal",  "run.db-shm",  "run.db-journal",
+				     "topology.yaml", "log",	     "report.html", "packets.pcapng",
+				     GN_START_FAILED, GN_IMAGES_FILE };
 
 /* The directories in which programs and containers write. */
 static const char *const trees[] = { "nodes", "volumes" };
@@ -56,7 +56,8 @@ static bool holds_failed_start(const char *dir)
 	for (const struct dirent *e; d && known && (e = readdir(d));) {
 		marked |= !strcmp(e->d_name, GN_START_FAILED);
 		known = !strchr(e->d_name, ' ') &&
-			gn_has_word(". .. topology.yaml log packets.pcapng nodes volumes " GN_START_FAILED,
+			gn_has_word(". .. topology.yaml log packets.pcapng nodes volumes " GN_START_FAILED
+				    " " GN_IMAGES_FILE,
 				    e->d_name);
 	}
 	if (d)

@@ -13,6 +13,7 @@
 
 #define GN_CAPTURE_FILE	 "packets.pcapng"
 #define GN_SNAPSHOT_FILE "processes.txt" /* of a replay that was stopped */
+#define GN_IMAGES_FILE	 "images.json"	 /* what the containers of a run in virtual time were made of */
 #define GN_START_FAILED	 "start-failed"	 /* the file that marks the directory of a run that did not start */
 
 struct gn_result_dir {

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "live/node/container/container.h"
+#include "live/environment/environment.h"
 #include "live/roles/start.h"
 #include "metrics/derive.h"
 #include "metrics/metrics.h"
@@ -155,7 +155,7 @@ int gn_study_emulate(const struct gn_topology *t, const char *kernel, const char
 
 	/* All runs of the study inherit the images, even if a name refers to another image later. */
 	if (!r)
-		r = gn_containers_load(t, err);
+		r = gn_environment_load_images(t, kernel, err);
 	if (!r)
 		r = run_until_valid(&o, ret, err);
 	if (!r)

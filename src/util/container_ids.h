@@ -15,6 +15,9 @@
 #include "util/err.h"
 
 #define GN_CONTAINER_IDS UINT32_C(65535) /* the largest number of IDs besides root */
+/* The count of a range that maps every ID onto itself. Only a guest kernel has it, whose root is not that of
+ * the machine. */
+#define GN_ALL_IDS (UINT32_MAX - 1)
 
 enum { GN_MOVED_IDS_MAX = 64 }; /* a map must fit into one page */
 

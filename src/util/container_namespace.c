@@ -139,7 +139,7 @@ static int map_container(pid_t pid, const void *ids, struct gn_err *err)
 
 int gn_container_namespace_new(const struct gn_container_ids *ids, struct gn_err *err)
 {
-	if (is_root_of_machine(ids->users.root))
+	if (ids->users.count != GN_ALL_IDS && is_root_of_machine(ids->users.root))
 		return gn_fail(
 			err, -EPERM,
 			"root in a container would be root on the machine, because this user namespace "

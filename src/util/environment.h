@@ -23,6 +23,7 @@ struct gn_environment {
 	bool shares_page_cache; /* readers of run.db share the page cache and file locks with its writer */
 	bool shares_session;	/* the shaper may not raise its priority; see gn_priority_share_session() */
 	bool owns_sysctls;	/* nothing but this run depends on the kernel's settings */
+	bool is_sealed;		/* no process of the machine can interact with the nodes */
 	char reason[256]; /* from gn_environment_plan(): why the run does not use netem on the host kernel */
 };
 

@@ -14,6 +14,9 @@ idle machine. The exit status is 1 if `gossipnet compare` finds a difference in 
 `findings` hunts three entries of the gallery without their schedules. The exit status is 1 unless each
 finding fails in the same way in 20 replays.
 
+`containers` builds images from the installed etcd and Redis, and replays each Compose example that needs no
+test command five times. The exit status is 1 unless all replays are exact.
+
 `instructions FILE...` compares the bytes that the kernel rewrites in each ELF file with the instructions that
 objdump finds there. The exit status is 1 if they differ.
 """
@@ -182,6 +185,26 @@ def findings(args, work):
     return good
 
 
+def containers(args, work):
+    good = True
+    images = {"ETCD": ["--program", "etcd", "--program", "etcdctl"],
+              "REDIS": ["--program", "redis-server", "--program", "redis-cli", "--user", "app",
+                        "--dir", "/data=1000:1000", "--workdir", "/data", "--volume", "/data"]}
+    for name, options in images.items():
+        subprocess.run([ROOT / "tests/tools/make-image.py", *options, work / f"{name}.tar"],
+                       check=True, stdout=subprocess.DEVNULL)
+        os.environ[f"{name}_IMAGE"] = f"docker-archive:{work}/{name}.tar"
+    row("example", "exact replays of 5", "seconds per replay")
+    for name in args.names or ["etcd/compose", "etcd/outage", "redis/compose"]:
+        result = run(ROOT / f"topo/compose/{name}.yaml", work / name, VIRTUAL)
+        start = time.monotonic()
+        replays = [gossipnet("replay", result, "-q", "--no-report").stdout for _ in range(5)]
+        exact = sum("replay: exact" in text for text in replays)
+        row(name, exact, f"{(time.monotonic() - start) / 5:.1f}")
+        good &= exact == 5 and not query(result, "SELECT value FROM meta WHERE key = 'failure'")
+    return good
+
+
 def disassembled_sites(file):
     """Return the file offsets of the first opcode bytes of the instructions that the kernel must rewrite."""
     sites, invalid = set(), []
@@ -217,7 +240,7 @@ def instructions(args, work):
 
 
 def main():
-    commands = {f.__name__: f for f in (repeat, speed, agree, findings, instructions)}
+    commands = {f.__name__: f for f in (repeat, speed, agree, findings, containers, instructions)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("command", choices=commands)
     parser.add_argument("names", nargs="*", help="the clusters, entries or files")

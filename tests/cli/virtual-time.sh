@@ -17,7 +17,6 @@ refused 'published ports' --set 'nodes.a.ports=[80]'
 refused 'CPU limit of a' --set nodes.a.cpu=50%
 refused 'CPU limit of a' --set 'schedule=[{at: 1s, cpu: 10%, node: a}]'
 refused 'node a has a "writable" path' --set "nodes.a.writable=[$work]"
-refused 'node a runs a container' --set nodes.a.image=redis
 refused 'remove that option or --kernel' --kernel host
 refused 'remove that option or --on' --on slurm
 check "a refusal creates nothing" test ! -e results

@@ -9,6 +9,7 @@
 #include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
 #include "topo/load/load.h"
+#include "topo/published_ports.h"
 #include "util/log.h"
 #include "util/priority.h"
 #include "util/spawn.h"
@@ -143,12 +144,6 @@ static int check_virtual_time(const struct gn_topology *t, struct gn_err *err)
 			err, -EINVAL,
 			"the run would last until it is interrupted, which no replay can repeat; set \"until: duration\"");
 	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++) {
-		if (n->program && n->program->container)
-			return gn_fail(
-				err, -EINVAL,
-				"node %s runs a container, which the guest kernel does not support; install its "
-				"program on this machine",
-				n->name);
 		if (n->program && *n->program->writable)
 			return gn_fail(
 				err, -EINVAL,
@@ -156,11 +151,12 @@ static int check_virtual_time(const struct gn_topology *t, struct gn_err *err)
 				"replay; keep the node's data in /var/lib",
 				n->name);
 	}
-	if (t->published)
-		return gn_fail(
-			err, -EINVAL,
-			"the users of published ports run on the wall clock; remove the key \"ports\", and run "
-			"those users in a node");
+	/* The ports of a container often come with its Compose file, so they are only left out. */
+	for (uint32_t i = 0; t->published && i < t->published->n; i++)
+		if (!gn_container_of(t, t->published->all[i].node))
+			return gn_fail(err, -EINVAL,
+				       "the users of published ports run on the wall clock; remove the key "
+				       "\"ports\", and run those users in a node");
 	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++)
 		if (a->what == GN_ACTION_CPU)
 			return gn_fail(
@@ -180,6 +176,7 @@ static int plan_virtual_time(const struct gn_topology *t, const char *shaper, st
 		return gn_wrap(err, -EINVAL, "--virtual-time");
 	*ret = GN_GUEST_ENVIRONMENT;
 	ret->has_virtual_time = true;
+	ret->is_sealed = true;
 	ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
 	return gn_virtual_kernel_find(NULL, &kernel, err);
 }
@@ -195,7 +192,8 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 	if (container && is(kernel, "uml"))
 		return gn_fail(
 			err, -EINVAL,
-			"--kernel uml: node %s runs a container, which the guest kernel does not support; use --kernel host",
+			"--kernel uml: node %s runs a container, which this guest kernel does not support; "
+			"use --kernel host or --virtual-time",
 			container->name);
 	if (key && is(shaper, "netem"))
 		return gn_fail(err, -EINVAL,
@@ -243,6 +241,11 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 		return gn_fail(err, r, "%s; the User-Mode Linux guest kernel cannot be used instead: %s",
 			       missing.text, no_guest.text);
 	return 0;
+}
+
+int gn_environment_load_images(const struct gn_topology *t, const char *kernel, struct gn_err *err)
+{
+	return gn_is_virtual_kernel(kernel) ? gn_containers_pack(t, err) : gn_containers_load(t, err);
 }
 
 int gn_environment_choose(const struct gn_topology *t, const char *kernel, const char *shaper,

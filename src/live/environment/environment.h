@@ -29,6 +29,9 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 int gn_environment_choose(const struct gn_topology *t, const char *kernel, const char *shaper,
 			  struct gn_environment *ret, struct gn_err *err);
 
+/* Load the images of @t in the form that runs with this @kernel need, so that later runs inherit them. */
+int gn_environment_load_images(const struct gn_topology *t, const char *kernel, struct gn_err *err);
+
 /* Like gn_network_probe(), but inside a user namespace if a run of this process would need one. */
 int gn_environment_probe(const struct gn_kernel_feature *f, struct gn_err *err);
 

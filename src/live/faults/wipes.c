@@ -46,11 +46,12 @@ static bool has_own_file(const struct gn_live_faults *c, uint32_t node, const ch
 	const gn_time began = gn_wall_now() - (gn_now() - c->o.began);
 	GN_CLEANUP(gn_free_p) char *own = gn_format("/%s/", c->o.topology->nodes[node].name);
 	const bool needs_name = is_shared(c->o.topology, node, top);
+	GN_CLEANUP(gn_free_p) char *path = gn_bind_mount_path(top);
 	struct stat result = { 0 };
 	int n = 0;
 
 	stat(c->o.dir, &result);
-	GN_WALK (w, AT_FDCWD, top, true) {
+	GN_WALK (w, AT_FDCWD, path, true) {
 		const gn_time changed = (gn_time)w.st.st_ctim.tv_sec * GN_SEC + (gn_time)w.st.st_ctim.tv_nsec;
 
 		if (n++ == ENTRIES_MAX)

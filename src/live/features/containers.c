@@ -2,8 +2,11 @@
 /* The steps of containers in a live run, and their rows in run.db. live/node/container implements them. */
 #include <string.h>
 
+#include "image/cache.h"
 #include "live/node/container/container.h"
 #include "live/phases/emulation.h"
+#include "live/uml/vm.h"
+#include "store/tree.h"
 
 static bool is_used(const struct gn_topology *t)
 {
@@ -12,10 +15,37 @@ static bool is_used(const struct gn_topology *t)
 
 static int load_images(struct gn_feature *f, struct gn_feature_opening *o, struct gn_err *err)
 {
+	if (o->environment->is_guest)
+		return gn_containers_pack(f->t, err);
 	const int r = gn_containers_load(f->t, err);
 
 	o->has_foreign_files = true;
 	o->ids = gn_containers_ids();
+	return r;
+}
+
+static int hand_over(struct gn_feature *f, const char *result, struct gn_err *err)
+{
+	GN_CLEANUP(gn_image_cache_close) struct gn_image_cache cache = { .dir = -1 };
+	const int r = gn_image_cache_open(&cache, true, err) ?: gn_vm_check_path(cache.path, err);
+
+	return r < 0 ? gn_wrap(err, r, "the image cache (XDG_CACHE_HOME)")
+		     : gn_containers_hand_over(f->t, result, cache.path, err);
+}
+
+static int enter_guest(struct gn_feature *f, const char *result, struct gn_err *err)
+{
+	return gn_containers_enter_guest(f->t, result, err);
+}
+
+static int leave_guest(struct gn_feature *f GN_UNUSED, const char *result, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *volumes = gn_format("%s/volumes", result);
+	GN_CLEANUP(gn_free_p) char *scratch = gn_format("%s/" GN_GUEST_SCRATCH, result);
+	const int r = gn_guest_disk_save(volumes, err);
+
+	rmdir(volumes); /* only if it is empty */
+	gn_tree_remove(scratch);
 	return r;
 }
 
@@ -79,6 +109,9 @@ static void destroy(struct gn_feature *f GN_UNUSED)
 const struct gn_feature_type gn_feature_containers = {
 	.is_used = is_used,
 	.open = load_images,
+	.hand_over = hand_over,
+	.enter_guest = enter_guest,
+	.leave_guest = leave_guest,
 	.create = create,
 	.describe = describe,
 	.open_mounts = open_mounts,

@@ -47,6 +47,13 @@ struct gn_feature_type {
 	/* The process is still in the machine's namespaces. */
 	int (*open)(struct gn_feature *f, struct gn_feature_opening *o, struct gn_err *err);
 	void (*size_guest)(struct gn_feature *f, struct gn_vm_options *o); /* add to its memory */
+	/* The guest has booted. Leave in the directory @result what it needs. */
+	int (*hand_over)(struct gn_feature *f, const char *result, struct gn_err *err);
+
+	/* ---- in a guest kernel, around all further steps, while the disk of the nodes is mounted ---- */
+
+	int (*enter_guest)(struct gn_feature *f, const char *result, struct gn_err *err);
+	int (*leave_guest)(struct gn_feature *f, const char *result, struct gn_err *err);
 
 	/* ---- setup ---- */
 

@@ -281,13 +281,15 @@ static int mount_result(struct gn_guest_job *job, struct gn_err *err)
 static int emulate_with_disk(const struct gn_emulation_options *o, struct gn_outcome *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *nodes = gn_format("%s/nodes", o->dir);
-	int r = gn_guest_disk_mount(nodes, err);
+	int r = gn_guest_disk_mount(nodes, err) ?: GN_FEATURES_TRY(o->features, enter_guest, o->dir, err);
 	struct gn_err why;
 
 	if (r < 0)
 		return r;
 	r = gn_emulate(o, ret, err);
-	if (gn_guest_disk_save(nodes, &why) < 0) {
+	const int left = GN_FEATURES_TRY(o->features, leave_guest, o->dir, &why);
+
+	if (gn_guest_disk_save(nodes, &why) < 0 || left < 0) {
 		send_log(o->context, GN_LOG_ERROR, why.text);
 		ret->ending = GN_ENDED_FAILURE;
 	}

@@ -157,7 +157,8 @@ static int handle_message(struct guest_run *g, const struct gn_channel_message *
 	switch (m->type) {
 	case GN_MESSAGE_HELLO:
 		g->up = true;
-		return send_job(g, err);
+		return GN_FEATURES_TRY(g->run->features, hand_over, g->run->dir.path, err)
+			       ?: send_job(g, err);
 	case GN_MESSAGE_STATUS:
 		handle_status(g, m);
 		return 0;

@@ -21,8 +21,9 @@ typedef void gn_compose_expander(struct gn_yaml_reader *r, struct gn_yaml *tree,
 /* What the command line adds to the key `compose`. The lists may be NULL. */
 struct gn_compose_choice {
 	gn_strv files, profiles, env_files;
-	bool trust;    /* see struct gn_compose_options */
-	bool stays_up; /* a project without an experiment runs until its services exit */
+	bool trust;	/* see struct gn_compose_options */
+	bool stays_up;	/* a project without an experiment runs until its services exit */
+	bool needs_end; /* such a project runs for its duration instead, with a warning if it has none */
 };
 
 struct gn_load_options {
@@ -49,6 +50,9 @@ struct gn_load_options {
 	/* Plan for a live run, which gives a topology with `network:` a hidden switch (see struct
 	 * gn_topology). This is implied if the file has programs, commands, checks or a capture. */
 	bool live;
+	/* The file is in a result, and so not in its project. A replay neither writes to bind mounts nor
+	 * builds images without asking, so those do not require --trust. */
+	bool is_replay;
 	gn_table_reader *read_table; /* reads a latency table that `network.matrix` names; may be NULL */
 	const struct gn_yaml_editor *editor; /* hooks that modify the YAML tree, or NULL */
 	/*

@@ -356,7 +356,7 @@ static void plan_bind(struct gn_planning *p, const struct gn_yaml *at, struct gn
 	v->of_machine = exposes_machine(v) || (writes && !v->in_project);
 	if (exposes_machine(v))
 		distrust(p, at->loc, c, "the bind mount of %s gives access to this machine", v->source);
-	else if (v->of_machine)
+	else if (v->of_machine && !p->options->is_replay)
 		distrust(p, at->loc, c, "the container could write to %s, outside the project's directory",
 			 v->source);
 }
@@ -562,7 +562,7 @@ static void check_build_input(struct gn_planning *p, const struct gn_yaml *at, c
 {
 	const char *real = real_path(p, at, path);
 
-	if (!is_in_project(p, real))
+	if (!is_in_project(p, real) && !p->options->is_replay)
 		distrust(p, at->loc, c, "the build would read %s, outside the project's directory", real);
 }
 

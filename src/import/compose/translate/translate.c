@@ -332,8 +332,15 @@ static void put_defaults(struct gn_translation *t, const struct gn_yaml *key, co
 	gn_name_of_file(t->project, name);
 	if (has_text(key) && !has_any(t, o, "name"))
 		gn_tree_set(t, t->out, "name", GN_TREE_FORMAT(t, "%s", name), key);
-	if (o->compose.stays_up && !has_any(t, o, "until schedule clients checks gossip events"))
+	if (!o->compose.stays_up || has_any(t, o, "until schedule clients checks gossip events"))
+		return;
+	if (!o->compose.needs_end)
 		gn_tree_set(t, t->out, "until", "exited", key);
+	else if (!has_any(t, o, "duration"))
+		gn_compose_warn(
+			t, key->loc,
+			"a run in virtual time cannot stay up, so it ends 10 s after the services have "
+			"started; for another length, add --set duration=TIME");
 }
 
 void gn_compose_expand(struct gn_yaml_reader *r, struct gn_yaml *tree, const struct gn_load_options *o)

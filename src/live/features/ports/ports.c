@@ -394,6 +394,12 @@ static int open_ports(struct gn_feature *f, struct gn_feature_opening *o, struct
 		f->state = gn_alloc(1, sizeof(struct gn_ports));
 		return open_all(f->state, f->t, o->listening == GN_LISTEN_ON_FREE_PORTS, err);
 	}
+	if (o->environment->is_sealed) {
+		gn_log(o->listening ? GN_LOG_INFO : GN_LOG_DEBUG,
+		       "the published ports are left out, because no program of this machine can follow "
+		       "virtual time; the nodes still reach each other's ports");
+		return 0;
+	}
 	gn_log(GN_LOG_WARNING, "the key \"ports\" has no effect %s",
 	       o->listening ? "in the guest kernel; use --kernel host, or run the client with gossipnet exec"
 			    : "here, because only gossipnet run publishes ports");

@@ -36,6 +36,7 @@ int gn_containers_load(const struct gn_topology *t, struct gn_err *err);
 enum gn_image_use {
 	GN_IMAGES_LOCAL,
 	GN_IMAGES_TO_SEND,  /* the process runs no container; see gn_image_as_archives */
+	GN_IMAGES_PACKED,   /* the containers run in the guest kernel; see gn_image_as_packed */
 	GN_IMAGES_RECEIVED, /* gn_containers_load() refuses to open, fetch or build an image */
 };
 
@@ -57,6 +58,28 @@ const struct gn_image *gn_container_image(const struct gn_program *program);
 /* Call @write with each word of the command line of the container in @node. */
 void gn_container_write_command(const struct gn_topology *t, uint32_t node,
 				void (*write)(const char *word, FILE *f), FILE *f);
+
+/* ---- the guest kernel of virtual time ---- */
+
+/* Like gn_containers_load(), but for that kernel. Also copy the sources of the bind mounts, unless this
+ * process has done so already. */
+int gn_containers_pack(const struct gn_topology *t, struct gn_err *err);
+
+/* Like gn_containers_pack(), but take what the earlier run in @result had. If the cache has lost an image, it
+ * is fetched again, or built again if @trust is set. */
+int gn_containers_recall(const struct gn_topology *t, const char *result, bool trust, struct gn_err *err);
+
+/* Record in @result what has been packed for @t into the image cache at the absolute path @cache. */
+int gn_containers_hand_over(const struct gn_topology *t, const char *result, const char *cache,
+			    struct gn_err *err);
+
+/* In the guest, mount all that. The directory "volumes" of @result becomes a mount point for a part of
+ * GN_GUEST_SCRATCH, which is on the disk of the nodes. */
+int gn_containers_enter_guest(const struct gn_topology *t, const char *result, struct gn_err *err);
+#define GN_GUEST_SCRATCH "nodes/.containers"
+
+/* Return the path at which this process finds the @source of a bind mount. The caller frees it. */
+char *gn_bind_mount_path(const char *source);
 
 /* ---- the main process ---- */
 

@@ -189,6 +189,12 @@ void gn_ids_find(void)
 	mapping.has_ids = true;
 }
 
+void gn_ids_use_all(void)
+{
+	mapping.ids.users = mapping.ids.groups = (struct gn_id_range){ .first = 1, .count = GN_ALL_IDS };
+	mapping.has_ids = true;
+}
+
 /* An ordinary user cannot create ID-mapped mounts. For the user's files to keep their owner in a bind mount,
  * the containers need another mapping, and so their own copy of the layers. */
 static int keep_own_id(const struct gn_topology *t, struct gn_err *err)

@@ -51,13 +51,14 @@ static int load(const struct gn_image_source *source, const struct gn_image *bui
 		const struct gn_image_sender *sender, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *key = gn_write_to_string(write_key, source);
-	const struct gn_container_ids *ids =
-		images.use == GN_IMAGES_TO_SEND ? &gn_image_as_archives : gn_ids_of_layers();
+	const struct gn_container_ids *ids = images.use == GN_IMAGES_TO_SEND  ? &gn_image_as_archives
+					     : images.use == GN_IMAGES_PACKED ? &gn_image_as_packed
+									      : gn_ids_of_layers();
 	struct gn_image *image = NULL;
 
 	if (images.use == GN_IMAGES_RECEIVED && !sender)
 		return gn_fail(err, -EBADMSG, "the job does not bring the image %s", source->text);
-	if (images.use != GN_IMAGES_TO_SEND)
+	if (ids == gn_ids_of_layers())
 		gn_ids_find();
 	const int r = built    ? 0
 		      : sender ? gn_image_receive(sender, ids, &image, err)
@@ -67,6 +68,16 @@ static int load(const struct gn_image_source *source, const struct gn_image *bui
 		*GN_APPEND(images.all, images.n, images.cap) =
 			(struct loaded){ gn_steal_ptr(&key), built ? built : image };
 	return r;
+}
+
+bool gn_images_restore(const struct gn_program *program, json_t *record, const char *path)
+{
+	const struct gn_image *image = gn_container_image(program) ? NULL : gn_image_restore(record, path);
+
+	if (image)
+		*GN_APPEND(images.all, images.n, images.cap) =
+			(struct loaded){ gn_write_to_string(write_key, &program->container->image), image };
+	return gn_container_image(program);
 }
 
 /* Return the source of the image in the slot @v, or NULL if the slot needs no further image. */

@@ -276,7 +276,7 @@ static pid_t launch(const void *context, struct gn_err *err)
 		r = read_settings(x, err);
 	if (r == 0)
 		r = start_helpers(x, err);
-	if (r == 0)
+	if (r == 0 && x->p.hides_executable)
 		r = gn_hide_executable(err);
 	if (r == 0)
 		r = start_process(x, err);

@@ -265,7 +265,9 @@ static void describe_process(const struct gn_stage *s, struct gn_container_proce
 		ret->limited |= 1u << c->ulimits[i].resource;
 		ret->limits[c->ulimits[i].resource] = c->ulimits[i].limit;
 	}
-	ret->guards_machine = ret->seccomp && reaches_machine(s);
+	/* In the guest kernel, bind mounts are copies, and the guest itself could write to the executable. */
+	ret->hides_executable = !gn_containers_are_in_guest();
+	ret->guards_machine = !gn_containers_are_in_guest() && ret->seccomp && reaches_machine(s);
 }
 
 static int map_only_user(pid_t pid, const void *context, struct gn_err *err)

@@ -145,15 +145,15 @@ static int open_bind(struct gn_stage *s, struct gn_container_mount *m, int usern
 	const bool is_granted = m->role == GN_MOUNT_VOLUME && (v->in_project || !v->read_only);
 	const struct open_how how = { .flags = O_PATH | O_CLOEXEC,
 				      .resolve = m->role == GN_MOUNT_DEVICE ? 0 : RESOLVE_NO_SYMLINKS };
-	long fd = syscall(SYS_openat2, AT_FDCWD, v->source, &how, sizeof(how));
+	GN_CLEANUP(gn_free_p) char *path = gn_bind_mount_path(v->source);
+	long fd = syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
 
 	if (fd < 0 && errno == ENOENT && v->create) {
-		GN_CLEANUP(gn_free_p) char *path = gn_strdup(v->source);
 		const int r = gn_mkdir_parents(path, err);
 
 		if (r < 0)
 			return r;
-		fd = syscall(SYS_openat2, AT_FDCWD, v->source, &how, sizeof(how));
+		fd = syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof(how));
 	}
 	GN_CLEANUP(gn_close_p) int source = fd < 0 ? -errno : (int)fd;
 
@@ -161,6 +161,8 @@ static int open_bind(struct gn_stage *s, struct gn_container_mount *m, int usern
 	if (m->tree < 0)
 		return gn_fail(err, m->tree, "cannot mount %s at %s: %s; correct the source of the volume",
 			       v->source, v->target, strerror(-m->tree));
+	if (gn_containers_are_in_guest()) /* every owner has its own number there */
+		return 0;
 	if (is_granted && !geteuid())
 		map_owners(s, m, userns);
 	else if (m->role == GN_MOUNT_VOLUME && !geteuid())
@@ -247,7 +249,9 @@ static int attach(struct gn_stage *s, uint32_t i, const char *result, uid_t user
 	const int r = gn_root_attach(
 		gn_mount_restrict(m->tree, m->role == GN_MOUNT_DEVICE ? 0 : MOUNT_ATTR_NODEV), stage, at);
 
-	return r == 0 && m->v.type == GN_VOLUME_BIND ? hide_result(s, at, m->v.source, result) : r;
+	return r == 0 && m->v.type == GN_VOLUME_BIND && !gn_containers_are_in_guest()
+		       ? hide_result(s, at, m->v.source, result)
+		       : r;
 }
 
 int gn_sources_attach(struct gn_stage *s, const char *result, struct gn_err *err)

@@ -39,8 +39,9 @@ struct gn_container_process {
 	uint32_t limited; /* bit n: limits[n] is valid */
 	struct rlimit limits[RLIM_NLIMITS];
 	bool no_new_privileges, seccomp, privileged, has_init;
-	bool has_one_id;     /* the user namespace maps only root, so other IDs are emulated */
-	bool guards_machine; /* the container can reach a writable bind mount, and has a filter */
+	bool has_one_id;       /* the user namespace maps only root, so other IDs are emulated */
+	bool guards_machine;   /* the container can reach a writable bind mount, and has a filter */
+	bool hides_executable; /* see gn_hide_executable() */
 	char working_dir[PATH_MAX];
 };
 
@@ -144,6 +145,12 @@ const struct gn_container_ids *gn_containers_complete_ids(const struct gn_topolo
 void gn_ids_find(void);
 const struct gn_container_ids *gn_ids_of_layers(void);
 
+/* In the guest kernel, give the containers all IDs, with their own numbers. */
+void gn_ids_use_all(void);
+
+/* Unless @program has an image, give it that of gn_image_restore(). Return: whether it has one now. */
+bool gn_images_restore(const struct gn_program *program, json_t *record, const char *path);
+
 /* Load the images of @t that are missing for the present gn_ids_of_layers(). */
 int gn_images_load(const struct gn_topology *t, struct gn_err *err);
 bool gn_images_are_received(void);
@@ -153,6 +160,10 @@ FILE *gn_ids_open_accounts(const char *top, const char *path);
 
 /* Return whether @text, up to its end or a colon, is a numeric ID. */
 bool gn_ids_parse(const char *text, uint32_t *ret);
+
+/* ---- guest.c ---- */
+
+bool gn_containers_are_in_guest(void);
 
 /* ---- settings.c ---- */
 
