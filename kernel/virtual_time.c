@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Makes the time-travel mode inf-cpu repeat exactly: decides what a system call costs, derives all randomness
- * from a seed, stops a process that spins, and connects init with the host without an interrupt.
+ * from a seed, bounds the real time, and connects init with the host without an interrupt.
  *
  * gossipnet's own processes are observers. They take no time, every task is scheduled first in, first out,
  * and random numbers depend on the time rather than on the number of earlier draws. Additional work of an
@@ -30,7 +30,6 @@
 #include <virtual_time.h>
 
 enum {
-	READ_COST = 50,		/* ns for a read of the clock in the vDSO */
 	CALL_COST = 1000,	/* mean ns for a system call */
 	PREEMPTION_ODDS = 32,	/* one system call in this many lets the other tasks run first */
 	PREEMPTION_MAX = 50000, /* ns; also the cost of each call of a task that polls */
@@ -41,7 +40,8 @@ enum {
 	/* A process spins if the clock gains less than STALL ns in each of SPIN_SECONDS of its CPU time. */
 	STALL = 5000000,
 	SPIN_SECONDS = 5,
-	FAULT_AHEAD = 8,
+	LATE_CALL_COST = 100000000, /* ns for a system call after the limit of the real time */
+	COUNTS_PER_RECORD = 4096,
 	HOST_FD = 3,
 };
 
@@ -53,9 +53,15 @@ module_param(trace, int, 0);
 /* A hash of those lines. */
 static unsigned long long digest;
 module_param(digest, ullong, 0444);
-/* The host name and the name of the first process that was stopped for spinning. */
-static char spinner[__NEW_UTS_LEN + TASK_COMM_LEN + 2];
-module_param_string(spinner, spinner, sizeof(spinner), 0444);
+/* The seconds of real time after which the programs are slowed down, so that the run can end. */
+static unsigned int limit = UINT_MAX;
+module_param(limit, uint, 0);
+
+#define PROCESS_NAME_SIZE (__NEW_UTS_LEN + TASK_COMM_LEN + 2)
+
+/* Why the run must end: "spin HOST PROCESS", or "limit TIME" with the time at which it was reached. */
+static char alarm[PROCESS_NAME_SIZE + 8];
+module_param_string(alarm, alarm, sizeof(alarm), 0400);
 
 enum stream { KERNEL_STREAM, COST_STREAM };
 
@@ -81,18 +87,130 @@ void virtual_time_random(void *buf, unsigned long len)
 	}
 }
 
-/* ---- the cost of computation ---- */
-
-/* Init and its descendants are observers until they call execve(). */
-static bool is_observer(void)
-{
-	return current->self_exec_id == 1;
-}
-
 static struct virtual_clock *current_clock(void)
 {
 	return &((struct stub_data *)current_mm_id()->stack)->clock;
 }
+
+static void name_process(char name[PROCESS_NAME_SIZE])
+{
+	snprintf(name, PROCESS_NAME_SIZE, "%s %s", utsname()->nodename, current->group_leader->comm);
+}
+
+/* ---- activity ---- */
+
+static unsigned int activity[VIRTUAL_ACTIVITIES];
+static LIST_HEAD(sleepers);
+static unsigned int awaited; /* at least the kinds that the sleepers await */
+
+void virtual_time_count(enum virtual_activity kind)
+{
+	struct task_struct *task;
+
+	/* Init must hear the host now and then, even if busy nodes record nothing. */
+	if (++activity[kind] % COUNTS_PER_RECORD == 0 && kind != VIRTUAL_RECORDS)
+		virtual_time_count(VIRTUAL_RECORDS);
+	if (!(awaited & BIT(kind)))
+		return;
+	awaited &= ~BIT(kind);
+	list_for_each_entry(task, &sleepers, thread.sleeper)
+	{
+		if (task->thread.awaited & BIT(kind))
+			set_notify_signal(task);
+	}
+}
+
+static void count_call(int syscall, struct virtual_clock *clock)
+{
+	struct thread_struct *thread = &current->thread;
+	const int timeout = UPT_SYSCALL_ARG4(&thread->regs.regs);
+
+	if (!is_observer()) {
+		virtual_time_count(VIRTUAL_CALLS);
+	} else if (syscall == __NR_epoll_wait && timeout < -1) {
+		awaited |= thread->awaited = -1 - timeout;
+		list_add_tail(&thread->sleeper, &sleepers);
+	}
+	if (clock->has_recorded)
+		virtual_time_count(VIRTUAL_RECORDS);
+	clock->has_recorded = false;
+}
+
+static void raise_alarm(const char *kind, const char *detail)
+{
+	if (!*alarm)
+		snprintf(alarm, sizeof(alarm), "%s %s", kind, detail);
+	virtual_time_count(VIRTUAL_RECORDS);
+}
+
+/* ---- real time, which has no effect on a run that stays within its limit ---- */
+
+/* The real time of the processes with one name. The first entry is for the observers. */
+static struct consumer {
+	char name[PROCESS_NAME_SIZE];
+	u64 spent;
+} consumers[256];
+static u64 spent, sampled;
+static unsigned int stub_seconds; /* whole seconds of the processes' CPU time */
+static bool is_late;
+
+/* Return the entry of the current process. A new name replaces the one that has used the least time. */
+static struct consumer *find_consumer(void)
+{
+	struct consumer wanted = {}, *least = &consumers[1];
+
+	if (is_observer())
+		return consumers;
+	name_process(wanted.name);
+	for (struct consumer *c = &consumers[1]; c < consumers + ARRAY_SIZE(consumers); c++) {
+		if (!strcmp(c->name, wanted.name))
+			return c;
+		least = c->spent < least->spent ? c : least;
+	}
+	*least = wanted;
+	return least;
+}
+
+/* The limit does not count the time in which other work of the host holds the guest up. */
+static bool has_reached_limit(void)
+{
+	extern long clock(void); /* of the host's C library: this process's CPU time in microseconds */
+
+	return spent / NSEC_PER_SEC >= limit && clock() / USEC_PER_SEC + stub_seconds >= limit;
+}
+
+/* A running process gets here once a second, so a longer gap means that the guest was suspended. */
+static void sample_real_time(void)
+{
+	const u64 now = os_nsecs(), passed = min_t(u64, now - sampled, 2 * NSEC_PER_SEC);
+	char time[24];
+
+	if (passed < NSEC_PER_MSEC)
+		return;
+	if (sampled && !is_late) {
+		spent += passed;
+		find_consumer()->spent += passed;
+	}
+	sampled = now;
+	if (is_late || !has_reached_limit())
+		return;
+	is_late = true;
+	snprintf(time, sizeof(time), "%llu", ktime_get_ns());
+	raise_alarm("limit", time);
+}
+
+/* "PERCENT HOST PROCESS" for the name with the most real time, or only "PERCENT" for the observers. */
+static int get_busiest(char *text, const struct kernel_param *parameter)
+{
+	const struct consumer *most = consumers;
+
+	for (const struct consumer *c = consumers; c < consumers + ARRAY_SIZE(consumers); c++)
+		most = c->spent > most->spent ? c : most;
+	return sysfs_emit(text, "%llu %s\n", 100 * most->spent / (spent + 1), most->name);
+}
+module_param_call(busiest, NULL, get_busiest, NULL, 0400);
+
+/* ---- the cost of computation ---- */
 
 /*
  * Page faults depend on the page cache, which observers share, and on the memory that a program inherits from
@@ -108,7 +226,9 @@ void virtual_time_resume(struct virtual_clock *clock)
 	clock->realtime = ktime_mono_to_real(0);
 	clock->monotonic = timespec64_to_ns(&monotonic);
 	clock->boottime = timespec64_to_ns(&boottime);
-	clock->read_cost = is_observer() ? 0 : READ_COST;
+	clock->is_observer = is_observer();
+	if (clock->is_observer)
+		memcpy(clock->activity, activity, sizeof(activity));
 	current->min_flt = current->maj_flt = current->signal->maxrss = 0;
 }
 
@@ -155,6 +275,10 @@ void virtual_time_charge(int syscall)
 	clock->reads = 0;
 	if (is_observer())
 		clock->stalled_seconds = 0;
+	sample_real_time();
+	count_call(syscall, clock);
+	if (is_late && !is_observer())
+		pause_for(LATE_CALL_COST);
 	if (reading || thread->is_charged)
 		time_travel_ndelay(reading + (thread->is_charged ? CALL_COST / 2 + chance % CALL_COST : 0));
 	if (!thread->is_charged)
@@ -173,30 +297,27 @@ void virtual_time_charge(int syscall)
 void virtual_time_cpu_second(void)
 {
 	struct virtual_clock *clock = current_clock();
+	char name[PROCESS_NAME_SIZE];
 
+	stub_seconds++;
+	sample_real_time();
+	if (is_late && !is_observer())
+		pause_for(NSEC_PER_SEC);
 	clock->stalled_seconds = clock->now - clock->checked < STALL ? clock->stalled_seconds + 1 : 0;
 	clock->checked = clock->now;
 	/* Of the observers, only an unprivileged one can contain a user's code: a protocol plugin. */
 	if (clock->stalled_seconds < SPIN_SECONDS ||
 	    (is_observer() && uid_eq(current_euid(), GLOBAL_ROOT_UID)))
 		return;
-	if (!*spinner)
-		snprintf(spinner, sizeof(spinner), "%s %s", utsname()->nodename, current->group_leader->comm);
+	name_process(name);
+	raise_alarm("spin", name);
 	send_sig(SIGSTOP, current, 1);
 }
 
-/* A page fault costs as much as four system calls. Memory that is filled in order gets several pages at once.
- */
-void virtual_time_fault_ahead(struct vm_area_struct *vma, unsigned long address)
+/* A process that fills a large heap makes progress without any system call. */
+void virtual_time_page_fault(void)
 {
-	const unsigned long end = min(vma->vm_end, address + FAULT_AHEAD * PAGE_SIZE);
-	const pte_t *previous = virt_to_pte(vma->vm_mm, address - PAGE_SIZE);
-
-	if (!vma_is_anonymous(vma) || !(vma->vm_flags & VM_WRITE) || !previous || !pte_present(*previous) ||
-	    !pte_write(*previous))
-		return;
-	while (address < end && !(handle_mm_fault(vma, address, FAULT_FLAG_WRITE, NULL) & VM_FAULT_ERROR))
-		address += PAGE_SIZE;
+	current_clock()->stalled_seconds = 0;
 }
 
 /* ---- the trace ---- */
@@ -252,6 +373,10 @@ void virtual_time_record(int syscall, struct uml_pt_regs *regs)
 	const long result = syscall == __NR_getdents64 ? min((long)UPT_AX(regs), 1L) : UPT_AX(regs);
 	char line[256];
 
+	if (current->thread.awaited)
+		list_del(&current->thread.sleeper);
+	current->thread.awaited = 0;
+	sample_real_time();
 	if (!current->thread.is_charged || is_observer())
 		return;
 	const u64 now = ktime_get_ns(), data = hash_of_data(syscall, regs, result);
@@ -290,7 +415,10 @@ static ssize_t host_write(struct file *file, const char __user *buf, size_t len,
 /* fsync() waits until the host has sent something. */
 static int host_wait(struct file *file, loff_t start, loff_t end, int datasync)
 {
-	return min(os_poll(1, &(int){ HOST_FD }), 0);
+	const int r = os_poll(1, &(int){ HOST_FD });
+
+	sampled = 0;
+	return min(r, 0);
 }
 
 static const struct file_operations host_operations = {

@@ -154,11 +154,9 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 	struct gn_hunt_options ho = {
 		.fresh = o->fresh, .is_strict = o->strict, .context = &c, .on_progress = on_progress
 	};
-	struct gn_subject_options so = { .has_virtual_time = o->virtual_time,
-					 .metric = o->maximize,
-					 .kernel = o->kernel,
-					 .shaper = o->shaper,
-					 .trust = o->trust };
+	struct gn_subject_options so = {
+		.metric = o->maximize, .kernel = o->kernel, .shaper = o->shaper, .trust = o->trust
+	};
 	struct gn_subject *subject = NULL;
 	int r = parse_limits(o, &ho, err);
 

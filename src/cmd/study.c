@@ -103,7 +103,7 @@ int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 	GN_CLEANUP(gn_free_p) char *dir = NULL;
 
 	plan->shaper = o->shaper;
-	plan->has_virtual_time = o->virtual_time;
+	plan->kernel = o->kernel;
 	if ((o->shaper || o->virtual_time) && !has_live_runs(plan))
 		return gn_fail(err, -EINVAL, "--%s applies only to live runs, and %s has none",
 			       o->shaper ? "shaper" : "virtual-time", argv[1]);

@@ -4,7 +4,6 @@
 #include "util/time.h"
 
 #define FIELD(member) .offset = offsetof(struct gn_raw_check, member)
-#define DAY	      (86400 * GN_SEC)
 
 /* clang-format off */
 #define KIND(claim, others, ...) \
@@ -38,15 +37,15 @@ static const struct gn_key keys[] = {
 	{ "different_vlan", "node that must be in a different VLAN from the checked node", GN_TYPE_NAME,
 	  .synonyms = "other_vlan",
 	  CLAIM(DIFFERENT_VLAN, "node", "is in another VLAN than", "vlan") },
-	{ "max_outage", "upper bound on the longest outage of a client", GN_TYPE_DURATION, .max = DAY, .synonyms = "outage",
+	{ "max_outage", "upper bound on the longest outage of a client", GN_TYPE_DURATION, .max = GN_RUN_MAX, .synonyms = "outage",
 	  CLAIM(BOUND, "client", "longest outage", "outage", GN_METRIC_OUTAGE, GN_WITH_CLIENT) },
-	{ "max_downtime", "upper bound on the sum of the outages of a client", GN_TYPE_DURATION, .max = DAY, .synonyms = "downtime",
+	{ "max_downtime", "upper bound on the sum of the outages of a client", GN_TYPE_DURATION, .max = GN_RUN_MAX, .synonyms = "downtime",
 	  CLAIM(BOUND, "client", "downtime", "downtime", GN_METRIC_DOWNTIME, GN_WITH_CLIENT) },
 	{ "max_error_rate", "upper bound on the percentage of a client's requests that fail", GN_TYPE_PERCENT,
 	  .max = 1000000, .synonyms = "error_rate errors max_errors",
 	  CLAIM(BOUND, "client", "error rate", "error-rate", GN_METRIC_ERROR_RATE, GN_WITH_CLIENT) },
 	{ "max_latency", "upper bound on a percentile of the latency of a client's requests", GN_TYPE_DURATION,
-	  .max = DAY, .synonyms = "latency p99 max_p99",
+	  .max = GN_RUN_MAX, .synonyms = "latency p99 max_p99",
 	  CLAIM(BOUND, "client percentile", "latency p", "latency", GN_METRIC_P99, GN_WITH_CLIENT) },
 	{ "max_lost_writes", "upper bound on the number of acknowledged writes that are lost", GN_TYPE_UINT,
 	  .max = UINT32_MAX, .synonyms = "lost lost_writes",
@@ -60,21 +59,21 @@ static const struct gn_key keys[] = {
 	  CLAIM(BOUND, "client", NULL, "nonmonotonic-read", GN_METRIC_NONMONOTONIC, GN_WITH_REGISTER, "reads are monotonic") },
 	{ "converged", "all replicas must hold the same data at the end", GN_TYPE_BOOL, .synonyms = "converge convergence",
 	  CLAIM(BOUND, "client", NULL, "divergence", GN_METRIC_DIVERGED, GN_WITH_REPLICAS, "the replicas converge") },
-	{ "max_staleness", "upper bound on how long the result of a read has been out of date", GN_TYPE_DURATION, .max = DAY,
+	{ "max_staleness", "upper bound on how long the result of a read has been out of date", GN_TYPE_DURATION, .max = GN_RUN_MAX,
 	  .synonyms = "staleness stale",
 	  CLAIM(BOUND, "client", "staleness", "staleness", GN_METRIC_STALENESS, GN_WITH_MODEL) },
 	{ "max_anomalies", "upper bound on the number of stale reads, wrong values and other anomalies", GN_TYPE_UINT,
 	  .max = UINT32_MAX, .synonyms = "anomalies max_stale_reads max_duplicates",
 	  CLAIM(BOUND, "client kind", "anomalies", "anomaly", GN_METRIC_ANOMALIES, GN_WITH_MODEL, "no anomaly occurs") },
 	{ "agree_within", "upper bound on the time until the states of the nodes agree after each fault", GN_TYPE_DURATION,
-	  .max = DAY, .synonyms = "agree agreement max_agreement",
+	  .max = GN_RUN_MAX, .synonyms = "agree agreement max_agreement",
 	  CLAIM(BOUND, "state", "time to agree", "slow-agreement", GN_METRIC_AGREEMENT, GN_WITH_STATE) },
 	{ "max_needless_elections", "upper bound on how often a leader with an undisturbed majority is deposed", GN_TYPE_UINT,
 	  .max = UINT32_MAX, .synonyms = "elections max_elections needless_elections",
 	  CLAIM(BOUND, "state", "needless elections", "needless-election", GN_METRIC_NEEDLESS_ELECTIONS, GN_WITH_LEADER,
 		"no leader is deposed needlessly") },
 	{ "max_split_brain", "upper bound on the longest time in which too many nodes report the leader role", GN_TYPE_DURATION,
-	  .max = DAY, .synonyms = "split_brain two_leaders",
+	  .max = GN_RUN_MAX, .synonyms = "split_brain two_leaders",
 	  CLAIM(BOUND, "state", "split brain", "split-brain", GN_METRIC_SPLIT_BRAIN, GN_WITH_STATE) },
 	{ "eventually", "what must hold at the end: informed (every event reaches every live node), agreed (all members "
 	  "agree), served (the clients' requests succeed) or ready (every program is ready, or has exited if it should); "

@@ -61,7 +61,6 @@ const struct gn_schema gn_udp_schema = GN_SCHEMA("a UDP exchange", udp_keys, gn_
 
 #define RATE_MAX    20000 /* requests per second */
 #define TIMEOUT_MAX (600 * GN_SEC)
-#define TIME_MAX    (7 * 24 * 3600 * GN_SEC)
 
 /* Rows for a key table, in which @AT gives the offset of a member. */
 #define KIND_KEY(AT, id, key, help, value) { key, help, GN_UNPACK(value), AT(exchange.of[GN_EXCHANGE_##id]) },
@@ -165,15 +164,15 @@ static const struct gn_key client_keys[] = {
 	{ "rate", "requests per second, in each node", GN_TYPE_DECIMAL, CLIENT(rate), .min = GN_DECIMAL_ONE / 1000,
 	  .max = RATE_MAX * (uint64_t)GN_DECIMAL_ONE, .value = "10", .synonyms = "rps qps" },
 	{ "every", "interval between requests, instead of a rate", GN_TYPE_DURATION, CLIENT(every), .min = GN_SEC / RATE_MAX,
-	  .max = 1000 * GN_SEC, .synonyms = "interval period" },
+	  .max = GN_RUN_MAX, .synonyms = "interval period" },
 	{ "timeout", "a request fails if it has no reply this long after its planned time", GN_TYPE_DURATION,
 	  CLIENT(timeout), .min = GN_MSEC, .max = TIMEOUT_MAX, .value = "1s" },
-	{ "start", "time of the first request", GN_TYPE_DURATION, CLIENT(start), .max = TIME_MAX, .value = "0s",
+	{ "start", "time of the first request", GN_TYPE_DURATION, CLIENT(start), .max = GN_RUN_MAX, .value = "0s",
 	  .synonyms = "at" },
 	{ "until", "time from which no more requests are sent", GN_TYPE_DURATION, CLIENT(until), .min = GN_MSEC,
-	  .max = TIME_MAX, .default_note = "the end of the run", .synonyms = "stop end" },
+	  .max = GN_RUN_MAX, .default_note = "the end of the run", .synonyms = "stop end" },
 	{ "stall", "a pause of this length in the successful replies is an outage, even without errors", GN_TYPE_DURATION,
-	  CLIENT(stall), .min = GN_MSEC, .max = TIME_MAX, .default_note = "chosen from the rate and the latency" },
+	  CLIENT(stall), .min = GN_MSEC, .max = GN_RUN_MAX, .default_note = "chosen from the rate and the latency" },
 	GN_CLIENT_KINDS(IN_CLIENT, IN_CLIENT)
 	GN_DATABASES(DATABASE_KEY)
 	{ "api", "the node's program sends the requests itself and reports them; see gossipnet-api(7)", GN_TYPE_BOOL,

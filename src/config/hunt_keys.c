@@ -4,7 +4,6 @@
 #include "util/time.h"
 
 #define FIELD(member) .offset = offsetof(struct gn_raw_hunt, member)
-#define TIME_MAX      (7 * 24 * 3600 * GN_SEC)
 
 /* clang-format off */
 static const char *const properties[] = { "crashes", "informed", "agreed", "served", "invented", "refused", "lost", "ready", NULL };
@@ -25,16 +24,16 @@ static const struct gn_key hunt_keys[] = {
 	  .default_note = "all nodes that run a process, except clients", .synonyms = "nodes node on" },
 	{ "max_faults", "maximum number of faults in one run", GN_TYPE_UINT, FIELD(max_faults), .min = 1,
 	  .max = GN_FAULTS_MAX, .value = "10", .synonyms = "count budget" },
-	{ "shortest", "minimum duration of a fault", GN_TYPE_DURATION, FIELD(shortest), .min = GN_MSEC, .max = TIME_MAX,
+	{ "shortest", "minimum duration of a fault", GN_TYPE_DURATION, FIELD(shortest), .min = GN_MSEC, .max = GN_RUN_MAX,
 	  .default_note = "10ms in a simulation, 100ms in a live run", .synonyms = "min_duration" },
-	{ "longest", "maximum duration of a fault", GN_TYPE_DURATION, FIELD(longest), .min = GN_MSEC, .max = TIME_MAX,
+	{ "longest", "maximum duration of a fault", GN_TYPE_DURATION, FIELD(longest), .min = GN_MSEC, .max = GN_RUN_MAX,
 	  .default_note = "the time until the quiet period", .synonyms = "max_duration" },
 	{ "max_broken", "maximum number of nodes that are broken at the same time, or minority", GN_TYPE_STRING,
 	  FIELD(max_broken), .max = 20, .default_note = "unlimited", .synonyms = "max_down concurrent" },
-	{ "after", "time before which no fault starts", GN_TYPE_DURATION, FIELD(after), .max = TIME_MAX,
+	{ "after", "time before which no fault starts", GN_TYPE_DURATION, FIELD(after), .max = GN_RUN_MAX,
 	  .default_note = "the start of the last program", .synonyms = "start from warmup" },
 	{ "quiet", "time without faults at the end of each run, in which the cluster must recover", GN_TYPE_DURATION,
-	  FIELD(quiet), .min = GN_MSEC, .max = TIME_MAX,
+	  FIELD(quiet), .min = GN_MSEC, .max = GN_RUN_MAX,
 	  .default_note = "a third of the duration, and longer to confirm a failure", .synonyms = "recovery settle" },
 	{ "ignore", "the default properties to leave out: crashes, informed, agreed, served, invented, refused, lost or ready", GN_TYPE_VALUES,
 	  FIELD(ignore), .choices = properties },

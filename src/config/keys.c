@@ -45,7 +45,6 @@ static const char *const graphs[] = {
 #define DELAY_MAX  (3600 * GN_SEC)
 #define JITTER_MAX INT32_MAX
 #define RATE_MAX   UINT64_C(1000000000000)
-#define TIME_MAX   (7 * 24 * 3600 * GN_SEC)
 
 /* clang-format off */
 /* What the simulator and live runs do not act on. Both act on every key without .support. */
@@ -58,6 +57,7 @@ static const struct gn_key_support few_sysctls =
 	NOT_SIMULATED("except that tcp_slow_start_after_idle and tcp_wmem apply to streams over links; use gossipnet run");
 static const struct gn_key_support no_usage =
 	NOT_SIMULATED("which records no resources and no traffic by port; use gossipnet run");
+static const struct gn_key_support no_dates = NOT_SIMULATED("which runs no programs; use gossipnet run --virtual-time");
 static const struct gn_key_support no_ecn =
 	NOT_SIMULATED("where no packet is ECN-capable; use gossipnet run with a program that enables ECN");
 static const struct gn_key_support no_carrier =
@@ -298,9 +298,9 @@ static const struct gn_schema informed_schema =
 
 static const struct gn_key start_keys[] = {
 	{ "at", "start time of the first node, relative to the start of the run", GN_TYPE_DURATION, FIELD(gn_raw_start, at),
-	  .max = TIME_MAX, .value = "0s" },
+	  .max = GN_RUN_MAX, .value = "0s" },
 	{ "every", "interval between the starts of consecutive nodes of a group", GN_TYPE_DURATION,
-	  FIELD(gn_raw_start, every), .max = TIME_MAX, .value = "0s" },
+	  FIELD(gn_raw_start, every), .max = GN_RUN_MAX, .value = "0s" },
 };
 static const struct gn_schema start_schema = GN_SCHEMA("start", start_keys, gn_raw_start, "{at: 1s, every: 100ms}");
 
@@ -391,7 +391,7 @@ static const struct gn_key node_keys[] = {
 	  GN_TYPE_MAPS_OR_MAP, FIELD(gn_raw_node, state), .inner = &gn_node_state_schema, .synonyms = "states",
 	  .support = &live_only },
 	{ "start", "start time of the program, relative to the start of the run", GN_TYPE_DURATION,
-	  FIELD(gn_raw_node, start), .max = TIME_MAX, .inner = &start_schema, .default_note = "before the run",
+	  FIELD(gn_raw_node, start), .max = GN_RUN_MAX, .inner = &start_schema, .default_note = "before the run",
 	  .support = &live_only },
 	{ "restart", "restart policy for a program that exits on its own", GN_TYPE_CHOICE, FIELD(gn_raw_node, restart),
 	  .choices = restarts, .value = "never", .support = &live_only },
@@ -647,7 +647,7 @@ const struct gn_schema gn_gossip_schema = GN_SCHEMA("gossip", gossip_keys, gn_ra
 
 static const struct gn_key event_keys[] = {
 	{ "at", "time at which the event is published, relative to the start of the run", GN_TYPE_DURATION,
-	  FIELD(gn_raw_event, at), .max = TIME_MAX, .default_note = "1s, or half of the run's duration if that is shorter",
+	  FIELD(gn_raw_event, at), .max = GN_RUN_MAX, .default_note = "1s, or half of the run's duration if that is shorter",
 	  .synonyms = "time when" },
 	{ "from", "node that publishes the event, or random; in a group, each member publishes one event",
 	  GN_TYPE_REFERENCE, FIELD(gn_raw_event, from), .default_note = "the first node that runs gossip",
@@ -659,7 +659,7 @@ static const struct gn_key event_keys[] = {
 	{ "repeat", "total number of times that the event is published", GN_TYPE_UINT, FIELD(gn_raw_event, repeat),
 	  .min = 1, .max = GN_EVENTS_MAX, .value = "1" },
 	{ "every", "interval between repetitions of the event", GN_TYPE_DURATION, FIELD(gn_raw_event, every),
-	  .max = TIME_MAX, .default_note = "required with repeat" },
+	  .max = GN_RUN_MAX, .default_note = "required with repeat" },
 	{ "command", "command that publishes the event in a node that runs a program; $EVENT is the event's name",
 	  GN_TYPE_COMMAND, FIELD(gn_raw_event, command), .support = &live_only },
 	{ "scripted", "the node's program publishes the event by itself, and its first report is the publication",
@@ -694,12 +694,12 @@ static const struct gn_key action_keys[] = {
 	GN_VERBS(VERB_KEY, GN_NO_ROW)
 	/* Each verb lists the options that it accepts. */
 	{ "at", "time of the action, relative to the start of the run", GN_TYPE_DURATION, FIELD(gn_raw_action, at),
-	  .max = TIME_MAX, .default_note = "after the previous entry", .synonyms = "time" },
+	  .max = GN_RUN_MAX, .default_note = "after the previous entry", .synonyms = "time" },
 	{ "when", "an event for which the action waits, from the time of its entry on", GN_TYPE_MAP,
 	  FIELD(gn_raw_action, when), .inner = &gn_trigger_schema, .default_note = "do not wait",
 	  .synonyms = "trigger upon", .support = &live_trigger },
 	{ "for", "duration of the fault, after which the state defined in the file is restored", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, lasting), .min = 1, .max = TIME_MAX, .default_note = "for the rest of the run",
+	  FIELD(gn_raw_action, lasting), .min = 1, .max = GN_RUN_MAX, .default_note = "for the rest of the run",
 	  .synonyms = "duration" },
 	{ "node", "the nodes that an action such as run, signal, cpu, clock or disk applies to", GN_TYPE_REFERENCES,
 	  FIELD(gn_raw_action, node) },
@@ -713,7 +713,7 @@ static const struct gn_key action_keys[] = {
 	{ "environment", "with roll, the variables to add or replace", GN_TYPE_STRING_MAP, FIELD(gn_raw_action, environment),
 	  .synonyms = "env", .support = &live_only },
 	{ "settle", "with roll, how long each node must stay ready before the roll goes on", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, settle), .max = TIME_MAX, .value = "1s", .support = &live_only },
+	  FIELD(gn_raw_action, settle), .max = GN_RUN_MAX, .value = "1s", .support = &live_only },
 	{ "wipe", "empty the node's private directories before its program starts again", GN_TYPE_BOOL,
 	  FIELD(gn_raw_action, wipe), .max = 1, .value = "false", .support = &live_only },
 	{ "peer", "reset only the connections with these nodes", GN_TYPE_REFERENCES, FIELD(gn_raw_action, peer),
@@ -726,10 +726,10 @@ static const struct gn_key action_keys[] = {
 	  GN_TYPE_CHOICE, FIELD(gn_raw_action, expect), .choices = command_results, .inner = &expect_schema, .value = "ok",
 	  .support = &live_only },
 	{ "timeout", "kill the command after this time", GN_TYPE_DURATION, FIELD(gn_raw_action, timeout), .min = GN_MSEC,
-	  .max = TIME_MAX, .default_note = "60s, or no timeout for a background command",
+	  .max = GN_RUN_MAX, .default_note = "60s, or no timeout for a background command",
 	  .support = &live_only },
 	{ "within", "retry the command for up to this time until it gives the expected result", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, within), .min = GN_MSEC, .max = TIME_MAX, .default_note = "a single attempt",
+	  FIELD(gn_raw_action, within), .min = GN_MSEC, .max = GN_RUN_MAX, .default_note = "a single attempt",
 	  .synonyms = "retry retries", .support = &live_only },
 	{ "background", "run the command in the background; the next entry starts when the command is ready",
 	  GN_TYPE_BOOL, FIELD(gn_raw_action, background), .max = 1, .value = "false",
@@ -741,11 +741,11 @@ static const struct gn_key action_keys[] = {
 	  .inner = &command_ready_schema, .default_note = "ready when all its processes are blocked",
 	  .support = &live_only },
 	{ "every", "interval between repetitions of the action; for churn, the mean time between kills", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, every), .min = 1, .max = TIME_MAX, .default_note = "no repetition" },
+	  FIELD(gn_raw_action, every), .min = 1, .max = GN_RUN_MAX, .default_note = "no repetition" },
 	{ "repeat", "number of times that the action is performed", GN_TYPE_UINT, FIELD(gn_raw_action, repeat), .min = 1,
 	  .max = GN_EVENTS_MAX, .default_note = "until the end of the run" },
 	{ "down_for", "flap: duration of each link outage; churn: time until a killed node restarts", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, down_for), .min = 1, .max = TIME_MAX, .default_note = "churn does not restart nodes" },
+	  FIELD(gn_raw_action, down_for), .min = 1, .max = GN_RUN_MAX, .default_note = "churn does not restart nodes" },
 	{ "label", "apply set, down, up or flap only to the links with this label", GN_TYPE_NAME,
 	  FIELD(gn_raw_action, label) },
 	{ "carrier", "with down or flap, both ports also lose carrier, as if the cable were unplugged", GN_TYPE_BOOL,
@@ -758,13 +758,13 @@ static const struct gn_key action_keys[] = {
 	  FIELD(gn_raw_action, drift), .max = 31, .default_note = "the rate does not change",
 	  .support = &live_only },
 	{ "sync_delay", "with a slow disk, the time that is added to each fsync and each synchronous write", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, sync_delay), .min = GN_USEC, .max = TIME_MAX, .default_note = "none",
+	  FIELD(gn_raw_action, sync_delay), .min = GN_USEC, .max = GN_RUN_MAX, .default_note = "none",
 	  .support = &live_only },
 	{ "write_rate", "with a slow disk, the rate at which the node can write to files", GN_TYPE_RATE,
 	  FIELD(gn_raw_action, write_rate), .min = 8, .max = RATE_MAX, .default_note = "unlimited",
 	  .support = &live_only },
 	{ "read_delay", "with a slow disk, the time that is added to each read of a file", GN_TYPE_DURATION,
-	  FIELD(gn_raw_action, read_delay), .min = GN_USEC, .max = TIME_MAX, .default_note = "none",
+	  FIELD(gn_raw_action, read_delay), .min = GN_USEC, .max = GN_RUN_MAX, .default_note = "none",
 	  .support = &live_only },
 	{ "probability", "with errors of a disk, the probability that a call fails", GN_TYPE_PERCENT,
 	  FIELD(gn_raw_action, probability), .min = 1, .max = 1000000, .value = "100%", .support = &live_only },
@@ -778,7 +778,7 @@ static const struct gn_key action_keys[] = {
 	{ "lose", "with power-off, which unsynced changes of files are lost; writes: all data; sectors: a random part of "
 	  "it; metadata: also creations, renames and deletions", GN_TYPE_CHOICE, FIELD(gn_raw_action, lose),
 	  .choices = data_losses, .default_note = "writes on a real disk, and otherwise nothing", .support = &live_only },
-	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = TIME_MAX,
+	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = GN_RUN_MAX,
 	  .default_note = "the end of the run" },
 	{ "seed", "random seed for the nodes and times that churn selects", GN_TYPE_UINT, FIELD(gn_raw_action, seed),
 	  .max = UINT64_MAX, .default_note = "derived from the run's seed and the position of the entry" },
@@ -813,11 +813,18 @@ static const struct gn_key topology_keys[] = {
 	{ "seed", "seed for all randomness: graphs, overlay, protocol, schedule and netem", GN_TYPE_UINT,
 	  FIELD(gn_raw_topology, seed), .max = UINT64_MAX, .value = "1" },
 	{ "duration", "maximum duration of the run", GN_TYPE_DURATION, FIELD(gn_raw_topology, duration), .min = GN_MSEC,
-	  .max = TIME_MAX, .value = "10s", .synonyms = "time timeout" },
+	  .max = GN_RUN_MAX, .value = "10s", .synonyms = "time timeout" },
 	{ "until", "when the run ends; duration: after the full duration; informed: when every event has reached every "
 	  "running node; done: when the schedule is complete (the default with commands and neither gossip nor duration); "
 	  "exited: when also all programs have exited, or at Ctrl-C; command: when the test command of gossipnet run exits",
 	  GN_TYPE_CHOICE, FIELD(gn_raw_topology, until), .choices = untils, .value = "duration" },
+	{ "start_date", "date at which the clock starts in virtual time: now, or a date in UTC such as 2027-03-01 or "
+	  "2027-03-01T12:00:00Z", GN_TYPE_STRING, FIELD(gn_raw_topology, start_date), .min = 1, .max = 64,
+	  .default_note = "2030-01-01", .synonyms = "date start_time epoch", .support = &no_dates },
+	{ "real_time_limit", "real time after which a run in virtual time fails", GN_TYPE_DURATION,
+	  FIELD(gn_raw_topology, real_time_limit), .min = GN_SEC, .max = GN_RUN_MAX,
+	  .default_note = "from a minute to an hour, depending on the duration and the nodes", .synonyms = "time_limit",
+	  .support = &no_dates },
 	{ "log", "what to record; arrivals: every arrival of an event; calls: also every gossip exchange; first: only "
 	  "first arrivals; coverage: only the coverage curve of each event (simulator only)", GN_TYPE_CHOICE,
 	  FIELD(gn_raw_topology, log), .choices = gn_log_names, .value = "arrivals", .support = &sim_coverage },
@@ -825,7 +832,7 @@ static const struct gn_key topology_keys[] = {
 	  GN_TYPE_BOOL, FIELD(gn_raw_topology, capture), .max = 1, .inner = &gn_capture_schema, .value = "false",
 	  .synonyms = "pcap sniff tcpdump" },
 	{ "resource_interval", "time between the samples of the nodes' CPU time, memory and traffic; 0s records none",
-	  GN_TYPE_DURATION, FIELD(gn_raw_topology, resource_interval), .max = TIME_MAX, .value = "1s", .support = &no_usage },
+	  GN_TYPE_DURATION, FIELD(gn_raw_topology, resource_interval), .max = GN_RUN_MAX, .value = "1s", .support = &no_usage },
 	{ "ports_from", "host at which the traffic of published ports enters the network, so that it crosses the links",
 	  GN_TYPE_STRING, FIELD(gn_raw_topology, ports_from), .min = 1, .max = 255, .default_note = "the node that has the port",
 	  .support = &no_kernel },

@@ -82,7 +82,6 @@ const struct gn_schema gn_container_schema = GN_SCHEMA("container", container_ke
 #define VARIABLE(member)   .offset = offsetof(struct gn_raw_group_variable, member)
 #define HEALTH(member)	   .offset = offsetof(struct gn_raw_healthcheck, member)
 #define DEPENDENCY(member) .offset = offsetof(struct gn_raw_dependency, member)
-#define DAY		   (86400 * GN_SEC)
 
 static const struct gn_key state_keys[] = {
 	{ "name", "name of the state; nodes whose states have the same name are compared with each other", GN_TYPE_NAME,
@@ -94,7 +93,7 @@ static const struct gn_key state_keys[] = {
 	{ "http", "HTTP request to send repeatedly from the node; the response body gives the value", GN_HTTP_VALUE,
 	  STATE(exchange.of[GN_EXCHANGE_HTTP]) },
 	{ "every", "polling interval of the command or HTTP request", GN_TYPE_DURATION, STATE(every), .min = 10 * GN_MSEC,
-	  .max = 3600 * GN_SEC, .value = "200ms", .synonyms = "interval period" },
+	  .max = GN_RUN_MAX, .value = "200ms", .synonyms = "interval period" },
 	{ "timeout", "time after which a poll fails and the value becomes unknown", GN_TYPE_DURATION, STATE(timeout),
 	  .min = GN_MSEC, .max = 3600 * GN_SEC, .value = "1s" },
 	{ "match", "regular expression that finds the value in the reply to a poll", GN_TYPE_STRING, STATE(match),
@@ -128,15 +127,15 @@ static const struct gn_key healthcheck_keys[] = {
 	{ "command", "command that exits with status 0 if the program is healthy: a shell command or an argument list",
 	  GN_TYPE_COMMAND, HEALTH(command), .default_note = "that of the image", .synonyms = "test" },
 	{ "interval", "time between the end of a probe and the start of the next", GN_TYPE_DURATION, HEALTH(interval),
-	  .min = GN_MSEC, .max = DAY, .default_note = "that of the image, or else 30s", .synonyms = "every period" },
+	  .min = GN_MSEC, .max = GN_DAY, .default_note = "that of the image, or else 30s", .synonyms = "every period" },
 	{ "timeout", "time after which a probe is killed and fails", GN_TYPE_DURATION, HEALTH(timeout), .min = GN_MSEC,
-	  .max = DAY, .default_note = "that of the image, or else 30s" },
+	  .max = GN_DAY, .default_note = "that of the image, or else 30s" },
 	{ "retries", "number of consecutive failures that make the program unhealthy", GN_TYPE_UINT, HEALTH(retries),
 	  .min = 1, .max = 1000000, .default_note = "that of the image, or else 3" },
 	{ "start_period", "time after the start in which failures do not count until a probe has succeeded",
-	  GN_TYPE_DURATION, HEALTH(start_period), .max = DAY, .default_note = "that of the image, or else 0s" },
+	  GN_TYPE_DURATION, HEALTH(start_period), .max = GN_DAY, .default_note = "that of the image, or else 0s" },
 	{ "start_interval", "the interval during the start period", GN_TYPE_DURATION, HEALTH(start_interval),
-	  .min = GN_MSEC, .max = DAY, .default_note = "that of the image, or else 5s" },
+	  .min = GN_MSEC, .max = GN_DAY, .default_note = "that of the image, or else 5s" },
 };
 const struct gn_schema gn_healthcheck_schema =
 	GN_SCHEMA("healthcheck", healthcheck_keys, gn_raw_healthcheck, "{command: redis-cli ping, interval: 1s}");

@@ -46,7 +46,7 @@ static const struct gn_key trigger_keys[] = {
 	{ "count", "fire when one node has had this many events", GN_TYPE_UINT, OF_TRIGGER(count), .min = 1,
 	  .max = UINT32_MAX, .value = "1", .synonyms = "nth n" },
 	{ "within", "give up after this time", GN_TYPE_DURATION, OF_TRIGGER(within), .min = GN_MSEC,
-	  .max = 7 * 24 * 3600 * GN_SEC, .default_note = "the rest of the run, or 60s if the run ends with its schedule",
+	  .max = GN_RUN_MAX, .default_note = "the rest of the run, or 60s if the run ends with its schedule",
 	  .synonyms = "wait timeout" },
 };
 /* clang-format on */

@@ -175,7 +175,7 @@
 	     .targets = GN_ACTS_ON_NODES, .accepts = "expect timeout within background ready isolated", \
 	     .needs = "node") \
 	VERB(SLEEP, "sleep", \
-	     ("wait this long before the next schedule entry", GN_TYPE_DURATION, .max = TIME_MAX, \
+	     ("wait this long before the next schedule entry", GN_TYPE_DURATION, .max = GN_RUN_MAX, \
 	      .synonyms = "wait"), \
 	     .targets = GN_ACTS_ON_NOTHING) \
 	END(RESET, "reset", .targets = GN_ACTS_ON_LINKS, .kind = GN_FAULT_SET) \

@@ -498,7 +498,7 @@ static int run_follow_up(struct gn_hunter *h, struct gn_finding *f, bool is_unex
 {
 	const gn_dur deadline = h->deadline;
 
-	if (h->live && is_unexplained && deadline != UINT64_MAX)
+	if (!h->is_exact && is_unexplained && deadline != UINT64_MAX)
 		h->deadline += f->shrunk.duration;
 	int r = gn_hunter_execute(h, &(struct gn_hunter_runs){ &f->shrunk, &f->outcome, 1, .keeps = h->live },
 				  err);

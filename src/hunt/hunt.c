@@ -4,6 +4,7 @@
 
 #include "hunt/hunter.h"
 #include "hunt/output.h"
+#include "live/environment/virtual_time.h"
 #include "store/directory.h"
 #include "store/tree.h"
 #include "util/log.h"
@@ -58,7 +59,9 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 	struct gn_hunter h = { .o = o,
 			       .result = ret,
 			       .live = o->subject->options.live,
-			       .is_exact = !o->subject->options.live || o->subject->options.has_virtual_time,
+			       .is_exact =
+				       !o->subject->options.live ||
+				       gn_virtual_time_environment(o->subject->options.kernel).is_repeatable,
 			       .begun = gn_now(),
 			       .last_progress = gn_now(),
 			       .phase = "hunting" };

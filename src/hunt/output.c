@@ -6,6 +6,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "live/environment/virtual_time.h"
+#include "live/uml/virtual_kernel.h"
 #include "report/format.h"
 #include "store/judgment.h"
 #include "topo/hunt.h"
@@ -85,7 +87,7 @@ void gn_finding_print_repeats(const struct gn_subject *s, const struct gn_findin
 		fputs("the hunt ended before it had shrunk and repeated this run", out);
 	else if (f->is_exact)
 		fputs("it replays exactly in virtual time", out);
-	else if (s->options.has_virtual_time && f->repeats)
+	else if (gn_virtual_time_environment(s->options.kernel).is_repeatable && f->repeats)
 		fprintf(out, "it %s in %u of %u repeats, which were not equal; gossipnet replay shows why",
 			verb, f->failures, f->repeats);
 	else if (s->options.live && !f->repeats)
@@ -182,23 +184,24 @@ static void print_pace(const struct gn_space *s, const struct gn_hunt_probe *pro
 	const struct gn_pace *p = &probe->pace;
 
 	if (p->start)
-		fprintf(out, "the cluster starts in %g s", seconds(p->start));
+		fprintf(out, "the cluster starts in %.10g s", seconds(p->start));
 	if (p->notice)
-		fprintf(out, ", notices a lost node after %g s", seconds(p->notice));
+		fprintf(out, ", notices a lost node after %.10g s", seconds(p->notice));
 	if (p->failover == GN_NEVER)
-		fprintf(out, ", does not fail over within %g s", seconds(probe->limit));
+		fprintf(out, ", does not fail over within %.10g s", seconds(probe->limit));
 	else if (p->failover)
-		fprintf(out, ", fails over in %g s", seconds(p->failover));
+		fprintf(out, ", fails over in %.10g s", seconds(p->failover));
 	else if (p->recovery)
 		fputs(", loses a node without a pause for its clients", out);
 	if (p->recovery)
 		fprintf(out,
-			p->recovery == GN_NEVER ? ", and was not seen to recover" : ", and recovers in %g s",
+			p->recovery == GN_NEVER ? ", and was not seen to recover"
+						: ", and recovers in %.10g s",
 			seconds(p->recovery));
 	fputs(p->start ? "\n" : "", out);
 	if (*probe->obstacle.text)
 		fprintf(out, "the measurement of the cluster ended early: %s\n", probe->obstacle.text);
-	fprintf(out, "long faults last %g s, quiet periods %g s, and runs %s%g s%s\n",
+	fprintf(out, "long faults last %.10g s, quiet periods %.10g s, and runs %s%.10g s%s\n",
 		seconds(gn_space_long_fault(s)), seconds(s->duration - s->until), s->hold ? "up to " : "",
 		seconds(s->duration), s->hold ? "" : ", as the file implies");
 }
@@ -216,7 +219,7 @@ void gn_hunt_announce_pace(const struct gn_space *s, const struct gn_hunt_probe 
 		gn_log(GN_LOG_WARNING, "%s", why.text);
 	if (quiet && quiet < usual)
 		gn_log(GN_LOG_WARNING,
-		       "an ordinary recovery takes up to %g s, and will count as a failure; raise or remove \"hunt.quiet\"",
+		       "an ordinary recovery takes up to %.10g s, and will count as a failure; raise or remove \"hunt.quiet\"",
 		       seconds(usual));
 }
 
@@ -332,9 +335,9 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 		fputs(" in ", out);
 	}
 	fprintf(out, "%u %s run%s (%s)\n", c->runs,
-		o->subject->options.has_virtual_time ? "virtual-time"
-		: o->subject->options.live	     ? "live"
-						     : "simulated",
+		gn_is_virtual_kernel(o->subject->options.kernel) ? "virtual-time"
+		: o->subject->options.live			 ? "live"
+								 : "simulated",
 		gn_plural(c->runs), gn_duration(spent, (int64_t)r->spent));
 	print_properties(o->subject, c, out);
 	if (r->probe.limit && !r->probe.is_pending)

@@ -2,6 +2,7 @@
 /* Writes what a user needs to reproduce a finding: its topology file, a README, and a label in its run.db. */
 #include "hunt/output.h"
 #include "live/roles/start.h"
+#include "live/uml/virtual_kernel.h"
 #include "store/reader.h"
 #include "util/save.h"
 #include "util/version.h"
@@ -24,7 +25,7 @@ static const char *replay_command(const struct gn_hunt_options *o, const struct 
 		return "sim";
 	const bool needs_trust = !gn_trial_load(&moved, &faultless, &t, NULL) && gn_live_check_trust(t, NULL);
 
-	if (moved.options.has_virtual_time)
+	if (gn_is_virtual_kernel(moved.options.kernel))
 		return needs_trust ? "run --virtual-time --trust" : "run --virtual-time";
 	return needs_trust ? "run --trust" : "run";
 }

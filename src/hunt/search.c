@@ -354,8 +354,9 @@ int gn_hunter_search_with_pool(struct gn_hunter *h, struct gn_err *err)
 		r = search_batch(h, 1, &took, err);
 	if (r != -ECANCELED || h->result->interrupted)
 		return r;
-	/* Examine the runs that have ended out of order. */
-	return gn_hunter_await_overdue(h, err) ?: adopt_pace(h, err) ?: search_batch(h, LOOK_AHEAD, &took, err);
+	/* Examine the runs that have ended out of order. A duration in virtual time makes no run overdue. */
+	r = h->is_exact ? 0 : gn_hunter_await_overdue(h, err);
+	return r ?: adopt_pace(h, err) ?: search_batch(h, LOOK_AHEAD, &took, err);
 }
 
 int gn_hunter_search_in_batches(struct gn_hunter *h, struct gn_err *err)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "hunt/kinds.h"
+#include "live/environment/virtual_time.h"
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/clock/tracer.h"
 #include "live/process/cgroups.h"
@@ -118,7 +119,7 @@ static const char *find_obstacle(const struct gn_space *s, enum gn_drawn_kind ki
 
 	if (row->flags & GN_FOR_LIVE && !s->live)
 		return "it needs a live run; use --live";
-	if (row->verb == GN_ACTION_CPU && s->has_virtual_time)
+	if (row->verb == GN_ACTION_CPU && s->environment.computes_instantly)
 		return "in virtual time, computation takes no time";
 	if (gn_is_sidecar(t, node) && (row->scope != GN_ON_NODES || gn_verbs[row->verb].switches_power))
 		return "a sidecar shares the network and the power of its host";
@@ -169,7 +170,7 @@ static int probe(const struct gn_space *s, enum gn_drawn_kind kind, uint32_t nod
 	const int r = gn_topology_plan_action(t, entry, 0, &planned, why);
 
 	/* A guest kernel has cgroups of its own. */
-	if (r || !(row->flags & GN_USES_CGROUP) || t->hunt->kinds & 1u << kind || s->has_virtual_time)
+	if (r || !(row->flags & GN_USES_CGROUP) || t->hunt->kinds & 1u << kind || s->environment.is_guest)
 		return r;
 	struct gn_topology limited = *t;
 
@@ -377,7 +378,7 @@ int gn_space_new(const struct gn_topology *t, const struct gn_subject_options *o
 	*s = (struct gn_space){ .topology = t,
 				.fixed_seed = t->hunt->has_seeded_links,
 				.live = o->live,
-				.has_virtual_time = o->has_virtual_time };
+				.environment = gn_virtual_time_environment(o->kernel) };
 	int r = gn_space_set_times(s, err);
 
 	find_conflicts(s);

@@ -5,6 +5,7 @@
 
 #include "hunt/fault.h"
 #include "hunt/subject.h"
+#include "util/environment.h"
 #include "util/rand.h"
 
 enum { GN_ROLES = 2, GN_OPENINGS_MAX = 96 };
@@ -63,8 +64,10 @@ struct gn_space {
 	gn_dur spacing; /* between the scenarios that share a run because starts are slow; otherwise 0 */
 
 	/* The remaining members are for the code that draws and formats faults. */
-	bool live, has_virtual_time;
-	bool has_jitter; /* anywhere in the topology or its schedule */
+	bool live;
+	struct gn_environment
+		environment; /* of live runs, as far as the choice of the kernel determines it */
+	bool has_jitter;     /* anywhere in the topology or its schedule */
 	gn_dur longest;
 	gn_time steady;		  /* from this time on, the cluster serves its clients */
 	gn_dur startup, failover; /* as measured, or 0; the former ends at time zero */

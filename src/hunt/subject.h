@@ -32,7 +32,6 @@ static inline bool gn_property_is_about_data(const struct gn_property *p)
 
 struct gn_subject_options {
 	bool live;
-	bool has_virtual_time;	     /* the live runs use the @kernel of that name, and so repeat exactly */
 	const char *metric;	     /* the value of --maximize, or NULL */
 	const char *kernel, *shaper; /* these and @trust are as in struct gn_live_options */
 	bool trust;

@@ -6,7 +6,6 @@
 #include "topo/hunt.h"
 
 #define LIVE_DURATION_MAX (3600 * GN_SEC)
-#define RUN_DURATION_MAX  (7 * 24 * 3600 * GN_SEC) /* the limit of the key `duration` */
 #define PATIENCE_MIN	  (15 * GN_SEC)
 
 static gn_dur round_up(gn_dur time)
@@ -35,11 +34,14 @@ static gn_time last_start(const struct gn_topology *t)
 	return last;
 }
 
-static int check_duration(const struct gn_topology *t, bool live, struct gn_err *err)
+static int check_duration(const struct gn_space *s, struct gn_err *err)
 {
-	if (live && t->duration > LIVE_DURATION_MAX)
-		return gn_fail(err, -EINVAL,
-			       "a live run of a hunt can last at most an hour; shorten \"duration\"");
+	const struct gn_topology *t = s->topology;
+
+	if (s->live && !s->environment.skips_idle_time && t->duration > LIVE_DURATION_MAX)
+		return gn_fail(
+			err, -EINVAL,
+			"a live run of a hunt can last at most an hour; shorten \"duration\", or use --virtual-time");
 	if (t->hunt->quiet >= t->duration)
 		return gn_fail(
 			err, -EINVAL,
@@ -67,16 +69,16 @@ static int set_times(struct gn_space *s, struct gn_err *err)
 	const gn_dur window = s->until - GN_MIN(s->from, s->until);
 
 	s->duration = GN_MAX(s->until + quiet, t->duration);
-	s->patient_duration = h->quiet ? s->duration : GN_MIN(s->until + recovery_timeout, RUN_DURATION_MAX);
+	s->patient_duration = h->quiet ? s->duration : GN_MIN(s->until + recovery_timeout, GN_RUN_MAX);
 	s->final_duration = h->quiet || s->live ? s->patient_duration
-						: GN_MIN(s->until + 10 * recovery_timeout, RUN_DURATION_MAX);
+						: GN_MIN(s->until + 10 * recovery_timeout, GN_RUN_MAX);
 	s->longest = h->longest ? GN_MIN(h->longest / GN_MSEC * GN_MSEC, window) : window;
 	s->shortest =
 		h->shortest ? round_up(h->shortest) : GN_MIN((s->live ? 100 : 10) * GN_MSEC, s->longest);
 	s->role_wait = GN_MIN(round_up(window / 4 + 1), 3 * GN_SEC);
-	if (s->duration > RUN_DURATION_MAX)
+	if (s->duration > GN_RUN_MAX)
 		return gn_fail(err, -EINVAL,
-			       "the run would last over 7 days with its quiet period; shorten \"quiet\"");
+			       "the run would last over 400 days with its quiet period; shorten \"quiet\"");
 	if (s->shortest && s->shortest <= s->longest)
 		return 0;
 	return gn_fail(
@@ -89,7 +91,7 @@ static int set_times(struct gn_space *s, struct gn_err *err)
 
 int gn_space_set_times(struct gn_space *s, struct gn_err *err)
 {
-	return check_duration(s->topology, s->live, err) ?: set_times(s, err);
+	return check_duration(s, err) ?: set_times(s, err);
 }
 
 /* ---- fitting the times to a cluster ---- */

@@ -143,7 +143,7 @@ static void probe_run(void *watch, pid_t pid)
 	struct gn_err why;
 	const int r = w->has_probed ? -EAGAIN
 				    : gn_probe(w->space, w->dir, w->probe,
-					       w->subject->options.has_virtual_time, &w->pace, &why);
+					       w->space->environment.is_repeatable, &w->pace, &why);
 
 	if (r == -EAGAIN)
 		return;

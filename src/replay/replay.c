@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "replay/replay.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "live/node/container/container.h"
@@ -36,8 +37,15 @@ int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct g
 			dir);
 	if (!is_complete(db))
 		return gn_fail(err, -EINVAL, "%s is incomplete; replay a run that has reached its end", dir);
-	const int64_t end = gn_run_meta_int(db, "ended_ns", 0);
+	const int64_t cut = gn_run_meta_int(db, "real_time_limit_reached_ns", INT64_MAX);
+	const int64_t end = GN_MIN(gn_run_meta_int(db, "ended_ns", 0), cut);
 
+	if (!o->stops && cut != INT64_MAX)
+		return gn_fail(
+			err, -EINVAL,
+			"%s ended at its limit of real time, which no replay can repeat; use --at %" PRId64
+			"ms or earlier",
+			dir, GN_MAX(cut, 0) / (int64_t)GN_MSEC);
 	if (o->stops && (int64_t)o->stop_at > end)
 		return gn_fail(err, -EINVAL, "--at: the run ends after %.3f s; choose an earlier time",
 			       (double)end / 1e9);

@@ -31,8 +31,12 @@ const char *gn_duration_short(char out[GN_NUMBER_MAX], int64_t ns)
 		snprintf(out, GN_NUMBER_MAX, "%.4g us", (double)ns / 1e3);
 	else if (ns < 1000000000)
 		snprintf(out, GN_NUMBER_MAX, "%.4g ms", (double)ns / 1e6);
-	else
+	else if (ns < (int64_t)GN_HOUR)
 		snprintf(out, GN_NUMBER_MAX, "%.4g s", (double)ns / 1e9);
+	else if (ns < (int64_t)(2 * GN_DAY))
+		snprintf(out, GN_NUMBER_MAX, "%.4g h", (double)ns / GN_HOUR);
+	else
+		snprintf(out, GN_NUMBER_MAX, "%.4g d", (double)ns / GN_DAY);
 	return out;
 }
 

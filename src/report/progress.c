@@ -71,15 +71,15 @@ static void studying_parts(struct line *l, const struct gn_status *s)
 
 static void running_parts(struct line *l, const struct gn_status *s)
 {
-	char elapsed[GN_NUMBER_MAX], duration[GN_NUMBER_MAX];
+	const gn_dur whole = s->duration ?: s->elapsed;
+	const gn_dur unit = whole > 2 * GN_DAY ? GN_DAY : whole > GN_HOUR ? GN_HOUR : GN_SEC;
+	const char *name = unit == GN_DAY ? "days" : unit == GN_HOUR ? "hours" : "s";
 
-	if (s->duration) {
-		snprintf(elapsed, sizeof(elapsed), "%.1f", (double)s->elapsed / 1e9);
-		snprintf(duration, sizeof(duration), "%.3g", (double)s->duration / 1e9);
-		part(l, ", %s of %s s", elapsed, duration);
-	} else if (s->elapsed) {
-		part(l, ", %.1f s", (double)s->elapsed / 1e9);
-	}
+	if (s->duration)
+		part(l, ", %.1f of %.4g %s", (double)s->elapsed / (double)unit, (double)whole / (double)unit,
+		     name);
+	else if (s->elapsed)
+		part(l, ", %.1f %s", (double)s->elapsed / (double)unit, name);
 	if (s->steps_per_second > 0)
 		simulating_parts(l, s);
 	if (s->event)

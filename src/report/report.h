@@ -50,8 +50,9 @@ int gn_summary_print(const char *db, FILE *f, struct gn_err *err);
 
 /* Options for the output at the end of a run. */
 struct gn_result_options {
-	bool quiet;	/* print nothing to standard output */
-	bool no_report; /* do not write the HTML report */
+	bool quiet;	       /* print nothing to standard output */
+	bool no_report;	       /* do not write the HTML report */
+	const char *last_line; /* follows the summary, unless it is NULL or empty */
 };
 
 /* Write the HTML report of a finished run, then print the summary and the paths of the report and the

@@ -86,7 +86,7 @@ enum {
 /* If there are more rows than the limit ?1, the table has the worst ones. */
 static const char faults[] = LABELED
 	", titled AS (SELECT id, t_ns, title || CASE WHEN until_ns > t_ns"
-	"   THEN printf(', %.3g s', (until_ns - t_ns) / 1e9) ELSE '' END AS title FROM fault),"
+	"   THEN printf(iif(until_ns - t_ns < 1e11, ', %.3g s', ', %.0f s'), (until_ns - t_ns) / 1e9) ELSE '' END AS title FROM fault),"
 	" caused AS (" GN_CAUSED_SQL "),"
 	" seen AS (SELECT fault, label, min(id) AS first, max(ifnull(all_ns, outage_ns)) AS outage,"
 	"   max(outage_ns IS NULL AND requests > 0) AS ongoing, sum(max(errors, ifnull(all_errors, 0))) AS errors,"

@@ -34,6 +34,8 @@ int gn_result_show(const struct gn_result_dir *f, const struct gn_result_options
 		return 0;
 	const int r = gn_summary_print(db, stdout, err);
 
+	if (!r && wanted->last_line && *wanted->last_line)
+		puts(wanted->last_line);
 	if (!r && has_report)
 		printf("report: %s/report.html\n", f->shown);
 	if (!r)

@@ -71,6 +71,6 @@ void gn_store_gap(struct gn_store *s, struct gn_gap gap);
 int gn_db_add_gap(sqlite3 *db, struct gn_gap gap, struct gn_err *err);
 
 /* That sentence for a row, in SQL. It contains untrusted text. */
-#define GN_GAP_TEXT_SQL                                                                                \
-	"substr(subject, 1, 200) || iif(t_ns IS NULL, ' ', printf(' at %g s ', round(t_ns / 1e9, 2)))" \
+#define GN_GAP_TEXT_SQL                                                                                   \
+	"substr(subject, 1, 200) || iif(t_ns IS NULL, ' ', printf(' at %.10g s ', round(t_ns / 1e9, 2)))" \
 	" || problem || ifnull('; ' || remedy, '')"

@@ -124,11 +124,14 @@ static int write_rows(struct shared *s, struct gn_store *store, struct gn_err *e
 {
 	const struct timespec pause = gn_timespec(POLL_INTERVAL);
 	gn_time committed = gn_now();
+	uint64_t committed_bytes = 0, seen = 0;
 	bool urgent = false;
 	int r = 0;
 
 	set_stage(s, WRITING);
 	for (uint32_t over = 0; r == 0 && !over;) {
+		if (atomic_load(&s->produced) == committed_bytes && !atomic_load(&s->over))
+			gn_activity_await(GN_ACTIVITY_RECORDS, &seen);
 		if (!urgent)
 			syscall(SYS_futex, &s->over, FUTEX_WAIT, 0, &pause, NULL, 0);
 		over = atomic_load_explicit(&s->over, memory_order_acquire);
@@ -140,6 +143,7 @@ static int write_rows(struct shared *s, struct gn_store *store, struct gn_err *e
 		if (over || gn_now() - committed > COMMIT_INTERVAL) {
 			r = gn_store_commit(store, err);
 			committed = gn_now();
+			committed_bytes = produced;
 			atomic_store(&s->locked, 0);
 		}
 	}
@@ -301,6 +305,7 @@ void gn_writer_process_enqueue(struct gn_writer_process *a, enum gn_db_table tab
 	}
 	copy_row((void *)(s->ring + at % RING), size, table, row);
 	atomic_store_explicit(&s->produced, at + size, memory_order_release);
+	gn_activity_note();
 }
 
 bool gn_writer_process_has_backlog(const struct gn_writer_process *a)
@@ -388,6 +393,7 @@ int gn_writer_process_close(struct gn_writer_process *a, struct gn_err *err)
 
 	begin_waiting(a);
 	atomic_store_explicit(&s->over, 1, memory_order_release);
+	gn_activity_note();
 	syscall(SYS_futex, &s->over, FUTEX_WAKE, 1, NULL, NULL, 0);
 	while (r == 0 && !has_ended(a))
 		r = wait_for(a, &w, err);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "live/uml/virtual_kernel.h"
 #include "store/reader.h"
 #include "util/log.h"
 #include "util/version.h"
@@ -168,7 +169,7 @@ static int create(struct gn_study_database *d, struct gn_err *err)
 		r = execute(d, gn_study_tables, err);
 	if (!r)
 		r = write_meta(d, err);
-	if (!r && d->plan->has_virtual_time)
+	if (!r && gn_is_virtual_kernel(d->plan->kernel))
 		r = insert(d, ADD_META, GN_ROW(gn_text("time"), gn_text("virtual")), err);
 	if (!r && d->plan->shaper)
 		r = insert(d, ADD_META, GN_ROW(gn_text("shaper"), gn_text(d->plan->shaper)), err);
@@ -295,7 +296,7 @@ static int check_same_time(struct gn_study_database *d, struct gn_err *err)
 {
 	const bool was_virtual = gn_run_meta_is(d->db, "time", "virtual");
 
-	if (was_virtual == d->plan->has_virtual_time)
+	if (was_virtual == gn_is_virtual_kernel(d->plan->kernel))
 		return 0;
 	return gn_fail(
 		err, -EINVAL,

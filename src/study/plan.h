@@ -49,7 +49,7 @@ struct gn_study_plan {
 	uint32_t n_files;
 	uint64_t seed;
 	const char *shaper;	 /* the value of --shaper for the live runs, or NULL; set by the caller */
-	bool has_virtual_time;	 /* the live runs use it; likewise */
+	const char *kernel;	 /* likewise, as in struct gn_live_options */
 	const char *const *axes; /* the varied topology keys, spelled as for --set */
 	uint32_t n_axes;
 	const struct gn_study_series *series;

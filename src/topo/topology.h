@@ -304,10 +304,12 @@ struct gn_topology {
 	const char *name;
 	uint64_t seed;
 	gn_dur duration;
-	bool until_informed; /* end when every event has reached every member */
-	bool until_done;     /* end when the schedule is complete */
-	bool until_command;  /* end when the test command exits */
-	bool stays_up;	     /* with until_done: also wait for all programs, unless the user ends the run */
+	time_t start_date;	/* in virtual time; 0 for the default */
+	gn_dur real_time_limit; /* likewise */
+	bool until_informed;	/* end when every event has reached every member */
+	bool until_done;	/* end when the schedule is complete */
+	bool until_command;	/* end when the test command exits */
+	bool stays_up; /* with until_done: also wait for all programs, unless the user ends the run */
 	enum gn_record_level log;
 	const struct gn_usage_plan *usage; /* see usage.h */
 	const struct gn_hunt_plan *hunt;   /* see hunt.h; never NULL */

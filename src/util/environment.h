@@ -23,7 +23,17 @@ struct gn_environment {
 	bool shares_page_cache; /* readers of run.db share the page cache and file locks with its writer */
 	bool shares_session;	/* the shaper may not raise its priority; see gn_priority_share_session() */
 	bool owns_sysctls;	/* nothing but this run depends on the kernel's settings */
-	bool is_sealed;		/* no process of the machine can interact with the nodes */
+
+	/* What virtual time changes; live/environment/virtual_time.c sets these. */
+	bool computes_instantly; /* computation takes no time, so neither CPU time nor load can be measured */
+	bool has_exact_timers;	 /* no process ever wakes up late */
+	bool skips_idle_time;	 /* the run takes real time only for what happens in it */
+	bool is_repeatable;   /* a run repeats exactly, whatever the load, and can wait for a driver between
+				 steps */
+	bool has_memory_disk; /* the nodes' files are in the guest's memory */
+	bool is_sealed;	      /* no process of the machine can interact with the nodes */
+	bool lacks_time_namespaces;
+
 	char reason[256]; /* from gn_environment_plan(): why the run does not use netem on the host kernel */
 };
 
@@ -34,5 +44,8 @@ static inline const char *gn_shaper_kind_name(enum gn_shaper_kind shaper)
 }
 
 /* The environment inside the guest kernel, which accesses the result directory through hostfs. */
-#define GN_GUEST_ENVIRONMENT \
-	((struct gn_environment){ .is_guest = true, .is_real_root = true, .owns_sysctls = true })
+#define GN_GUEST_ENVIRONMENT                            \
+	((struct gn_environment){ .is_guest = true,     \
+				  .is_real_root = true, \
+				  .owns_sysctls = true, \
+				  .lacks_time_namespaces = true })

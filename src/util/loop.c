@@ -29,12 +29,12 @@ static void unlink_timer(struct gn_event_loop *l, struct gn_timer *t)
 	struct gn_timer **p = &l->timers;
 
 	while (*p != t)
-		p = &(*p)->next;
+		p = *p ? &(*p)->next : &l->parked;
 	*p = t->next;
 	t->serial = 0;
 }
 
-void gn_timer_set(struct gn_event_loop *l, struct gn_timer *t, gn_time at)
+static void link_timer(struct gn_event_loop *l, struct gn_timer *t, gn_time at)
 {
 	struct gn_timer **p = &l->timers;
 
@@ -48,7 +48,48 @@ void gn_timer_set(struct gn_event_loop *l, struct gn_timer *t, gn_time at)
 		t->next = *p;
 		*p = t;
 	}
+}
+
+void gn_timer_set(struct gn_event_loop *l, struct gn_timer *t, gn_time at)
+{
+	t->kinds = 0;
+	link_timer(l, t, at);
 	set_alarm(l, next_timer(l));
+}
+
+void gn_timer_poll(struct gn_event_loop *l, struct gn_timer *t, gn_dur interval, unsigned kinds)
+{
+	gn_timer_set(l, t, gn_now() + interval);
+	t->interval = interval;
+	t->kinds = kinds;
+}
+
+static void park(struct gn_event_loop *l, struct gn_timer *t)
+{
+	t->serial = ++l->n_set;
+	t->next = l->parked;
+	l->parked = t;
+}
+
+/* Arm the parked timers that have work again. Return: whether there was one. @ret_kinds receives what the
+ * others wait for. */
+static bool resume_polls(struct gn_event_loop *l, unsigned *ret_kinds)
+{
+	bool any = false;
+
+	*ret_kinds = 0;
+	for (struct gn_timer *t = l->parked, *next; t; t = next) {
+		uint64_t seen = t->seen;
+
+		next = t->next;
+		if (gn_activity_since(t->kinds, &seen)) {
+			link_timer(l, t, t->at + ((gn_now() - t->at) / t->interval + 1) * t->interval);
+			any = true;
+		} else {
+			*ret_kinds |= t->kinds;
+		}
+	}
+	return any;
 }
 
 /* Return the first expired timer, skipping those armed after the serial number @last. Otherwise a timer
@@ -69,16 +110,30 @@ static void on_alarm(struct gn_descriptor *alarm)
 
 	for (struct gn_timer *t; (t = find_due(l, now, last));) {
 		unlink_timer(l, t);
-		if (t->on_expire)
+		const bool is_poll = t->kinds;
+
+		if (is_poll && !gn_activity_since(t->kinds, &t->seen))
+			park(l, t);
+		else if (t->on_expire)
 			t->on_expire(t);
+		if (!is_poll)
+			gn_activity_note();
 	}
 }
 
 void gn_event_loop_run_once(struct gn_event_loop *l, gn_time until)
 {
-	set_alarm(l, until ? GN_MIN(until, next_timer(l)) : next_timer(l));
+	unsigned kinds;
+
+	/* No system call may come between the last look at the activity and the wait. */
+	do
+		set_alarm(l, until ? GN_MIN(until, next_timer(l)) : next_timer(l));
+	while (resume_polls(l, &kinds));
+	const bool ends_at_alarm = l->alarm_at == until;
+
 	l->next = 0;
-	l->n_ready = epoll_wait(l->fd, l->ready, GN_ARRAY_LEN(l->ready), until ? -1 : 0);
+	l->n_ready =
+		epoll_wait(l->fd, l->ready, GN_ARRAY_LEN(l->ready), until ? gn_activity_timeout(kinds) : 0);
 	/* If a callback runs a nested turn, this loop ends early. Events that the nested turn did not
 	 * handle are reported again by the next turn. */
 	while (l->next < l->n_ready) {
@@ -88,8 +143,12 @@ void gn_event_loop_run_once(struct gn_event_loop *l, gn_time until)
 		if (!d)
 			continue;
 		d->ready = e->events & (d->events | EPOLLHUP | EPOLLERR);
+		const bool is_news = d != &l->alarm || ends_at_alarm;
+
 		if (d->ready && d->on_ready)
 			d->on_ready(d);
+		if (is_news)
+			gn_activity_note();
 	}
 }
 

@@ -13,6 +13,7 @@
 #include <poll.h>
 #include <sys/epoll.h>
 
+#include "util/activity.h"
 #include "util/err.h"
 #include "util/time.h"
 
@@ -39,6 +40,9 @@ struct gn_timer {
 	gn_time at;
 	uint64_t serial; /* serial number, assigned when the timer is armed; 0: not armed */
 	struct gn_timer *next;
+	gn_dur interval; /* these three are for gn_timer_poll() */
+	unsigned kinds;
+	uint64_t seen;
 };
 
 struct gn_event_loop {
@@ -47,6 +51,7 @@ struct gn_event_loop {
 	/* expiry time of the timerfd, which stays readable until re-armed; GN_NEVER: disarmed */
 	gn_time alarm_at;
 	struct gn_timer *timers; /* armed timers, earliest first */
+	struct gn_timer *parked; /* armed polls that wait for activity */
 	uint64_t n_set;
 	/* The batch of events from the latest epoll_wait(); those from index @next to @n_ready - 1 are not
 	 * dispatched yet. */
@@ -96,6 +101,13 @@ static inline bool gn_descriptor_was_ready(struct gn_descriptor *d)
  * order in which they were armed.
  */
 void gn_timer_set(struct gn_event_loop *l, struct gn_timer *t, gn_time at);
+
+/*
+ * Arm @t to expire after @interval, for a callback that has work only after activity of these @kinds. If
+ * there has been none since its last expiry, the timer skips whole intervals until there is some. The loop
+ * notes GN_ACTIVITY_RECORDS for every callback but these.
+ */
+void gn_timer_poll(struct gn_event_loop *l, struct gn_timer *t, gn_dur interval, unsigned kinds);
 
 /* A cancel callback. Functions that wait a long time for something external call it repeatedly, so that
  * their caller can abort the wait. */

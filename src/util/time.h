@@ -13,6 +13,10 @@ typedef uint64_t gn_dur;  /* a duration, ns */
 #define GN_USEC	 UINT64_C(1000)
 #define GN_MSEC	 UINT64_C(1000000)
 #define GN_SEC	 UINT64_C(1000000000)
+#define GN_HOUR	 (3600 * GN_SEC)
+#define GN_DAY	 (24 * GN_HOUR)
+
+#define GN_RUN_MAX (400 * GN_DAY) /* the longest run, which outlasts a certificate for a year */
 
 /* Return the CLOCK_MONOTONIC time, which all nodes on a machine share. */
 static inline gn_time gn_now(void)
@@ -37,6 +41,17 @@ static inline gn_time gn_wall_now(void)
 
 	clock_gettime(CLOCK_REALTIME, &t);
 	return (gn_time)t.tv_sec * GN_SEC + (gn_time)t.tv_nsec;
+}
+
+enum { GN_DATE_TEXT = 32 };
+
+/* Format the seconds since 1970 as 2030-01-01T00:00:00Z. Return: @out. */
+static inline const char *gn_format_date(char out[GN_DATE_TEXT], time_t date)
+{
+	struct tm tm;
+
+	strftime(out, GN_DATE_TEXT, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&date, &tm));
+	return out;
 }
 
 static inline struct timespec gn_timespec(gn_dur d)

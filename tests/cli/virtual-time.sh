@@ -19,6 +19,13 @@ refused 'CPU limit of a' --set 'schedule=[{at: 1s, cpu: 10%, node: a}]'
 refused 'node a has a "writable" path' --set "nodes.a.writable=[$work]"
 refused 'remove that option or --kernel' --kernel host
 refused 'remove that option or --on' --on slurm
+for date in tomorrow 2027-02-30 1970-01-01 2200-01-01 '2027-01-01 25:00' 2027-01-01T12:00x 01/02/2027; do
+	refused 'start_date: expected now, or a date' --set "start_date=$date"
+done
+refused 'duration must be' --set duration=401d
+for date in 2028-02-29 '2027-03-01 12:00' 2027-03-01T12:00:30Z '2027-03-01 12:00:30 UTC' 2027-03-01T12:00-05:00; do
+	check "the date $date is valid" gn validate t.yaml -q --set "start_date=$date"
+done
 check "a refusal creates nothing" test ! -e results
 for command in "hunt t.yaml --queue amqp://localhost/" "study loglog --machine cluster"; do
 	# shellcheck disable=SC2086

@@ -24,9 +24,22 @@ for wait in pass 'os.getppid()' 'os.sched_yield()'; do
 	virtual polls polls.yaml
 	same "a loop of $wait that waits for the clock ends" "$? $(output polls)" "0 done"
 done
-pair 'sleep 3600; date +%s; sleep 9' 3605s >hour.yaml
-virtual hour hour.yaml
-same "an hour passes" "$(output hour)" 1893459600
+
+# Each call costs a microsecond of virtual time, and tens of milliseconds of real time.
+pair 'sleep 1; echo begun; exec dd if=/dev/zero of=/dev/null bs=100M' 1h >busy.yaml
+virtual busy busy.yaml --set real_time_limit=5s
+same "a loop of slow system calls: exit status" $? 1
+has "that loop is named" "$(<busy.log)" 'used up its 5s of real time at 1[.0-9]* s, [0-9]+ % of it for the process dd in node a;'
+has "explain names it too" "$(gn explain busy 2>&1)" 'the process dd in node a'
+has "a whole replay is refused" "$(gn replay busy 2>&1)" 'ended at its limit of real time.* use --at [0-9]+ms or earlier'
+has "replay --at works" "$(gn replay busy --at 500ms 2>&1)" '^replay: stopped'
+virtual busy-start busy.yaml --set real_time_limit=3s --set 'nodes.a.ready={port: 80}'
+has "such a loop during the start is named" "$(<busy-start.log)" 'real time before time zero, .* the process dd in node a'
+pair 'while :; do /bin/true; done' 1h >forks.yaml
+virtual forks forks.yaml --set real_time_limit=3s
+has "so is a loop of short processes" "$(<forks.log)" 'used up its 3s .* the process (true|sh) in node a'
+timeout 50 "$GN" hunt busy.yaml --virtual-time --set duration=2s --set real_time_limit=1h --for 6s -o hunted >hunted.log 2>&1
+check "a hunt does not wait for such a run" test $? != 124
 
 pair 'while sleep 0.01; do :; done' 999m >endless.yaml
 "$GN" run endless.yaml --virtual-time -q -o interrupted 2>/dev/null &

@@ -7,6 +7,7 @@
 #include <sys/uio.h>
 
 #include "live/disks/device.h"
+#include "util/activity.h"
 #include "util/privileges.h"
 #include "util/rand.h"
 
@@ -244,6 +245,7 @@ static void answer(struct server *s)
 	default:
 		reply(s, s->in.header.opcode == FUSE_FSYNC ? flush(s) : -ENOSYS, NULL, 0);
 	}
+	gn_activity_note();
 }
 
 /* As an I/O flusher, the process never waits for the write-back that it serves itself. */

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "live/disks/disks.h"
+#include "live/environment/virtual_time.h"
 #include "live/net/network.h"
 #include "live/node/container/container.h"
 #include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
 #include "topo/load/load.h"
-#include "topo/published_ports.h"
 #include "util/log.h"
 #include "util/priority.h"
 #include "util/spawn.h"
@@ -133,54 +133,6 @@ static int check_netem_in_nodes(const struct gn_topology *t, const char *kernel,
 	return 0;
 }
 
-/* Refuse what needs the wall clock, or would keep a run from repeating. */
-static int check_virtual_time(const struct gn_topology *t, struct gn_err *err)
-{
-	if (t->until_command)
-		return gn_fail(err, -EINVAL,
-			       "a test command runs on the wall clock; make it a command of the schedule");
-	if (t->stays_up)
-		return gn_fail(
-			err, -EINVAL,
-			"the run would last until it is interrupted, which no replay can repeat; set \"until: duration\"");
-	for (const struct gn_node *n = t->nodes; n < t->nodes + t->n_nodes; n++) {
-		if (n->program && *n->program->writable)
-			return gn_fail(
-				err, -EINVAL,
-				"node %s has a \"writable\" path, whose files would outlast the run and change its "
-				"replay; keep the node's data in /var/lib",
-				n->name);
-	}
-	/* The ports of a container often come with its Compose file, so they are only left out. */
-	for (uint32_t i = 0; t->published && i < t->published->n; i++)
-		if (!gn_container_of(t, t->published->all[i].node))
-			return gn_fail(err, -EINVAL,
-				       "the users of published ports run on the wall clock; remove the key "
-				       "\"ports\", and run those users in a node");
-	for (const struct gn_action *a = t->actions; a < t->actions + t->n_actions; a++)
-		if (a->what == GN_ACTION_CPU)
-			return gn_fail(
-				err, -EINVAL,
-				"computation takes no time, so the CPU limit of %s would have no effect; remove the "
-				"limit, or use \"pause\"",
-				a->target);
-	return 0;
-}
-
-static int plan_virtual_time(const struct gn_topology *t, const char *shaper, struct gn_environment *ret,
-			     struct gn_err *err)
-{
-	GN_CLEANUP(gn_free_p) char *kernel = NULL;
-
-	if (check_virtual_time(t, err))
-		return gn_wrap(err, -EINVAL, "--virtual-time");
-	*ret = GN_GUEST_ENVIRONMENT;
-	ret->has_virtual_time = true;
-	ret->is_sealed = true;
-	ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
-	return gn_virtual_kernel_find(NULL, &kernel, err);
-}
-
 int gn_environment_plan(const struct gn_topology *t, const char *kernel, const char *shaper,
 			struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err)
 {
@@ -202,8 +154,12 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 		gn_fail(ret_reason, 0, "netem does not support %s", key);
 		shaper = "user";
 	}
-	if (gn_is_virtual_kernel(kernel))
-		return plan_virtual_time(t, shaper, ret, err);
+	if (gn_is_virtual_kernel(kernel)) {
+		const int r = gn_virtual_time_plan(t, ret, err);
+
+		ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
+		return r;
+	}
 	if (!is(kernel, "uml")) {
 		int r = plan_host(t, kernel, shaper, ret, ret_reason, &missing);
 
@@ -255,7 +211,10 @@ int gn_environment_choose(const struct gn_topology *t, const char *kernel, const
 	const int r = gn_environment_plan(t, kernel, shaper, ret, &reason, err);
 
 	snprintf(ret->reason, sizeof(ret->reason), "%.*s", (int)sizeof(ret->reason) - 1, reason.text);
-	if (r == 0 && ret->is_guest && !ret->has_virtual_time && !is(kernel, "uml"))
+	if (r == 0 && t->start_date && !gn_is_virtual_kernel(kernel) && labs(t->start_date - time(NULL)) > 60)
+		gn_log(GN_LOG_WARNING,
+		       "the key \"start_date\" is ignored without --virtual-time, so the programs see today's date");
+	if (r == 0 && ret->is_guest && !gn_is_virtual_kernel(kernel) && !is(kernel, "uml"))
 		gn_log(GN_LOG_INFO, "running in a User-Mode Linux guest instead of the host kernel: %s",
 		       reason.text);
 	return r;

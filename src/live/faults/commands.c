@@ -205,13 +205,18 @@ int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err)
 	return r;
 }
 
+gn_time gn_live_commands_done_at(const struct gn_live_commands *c)
+{
+	const gn_time end = GN_MAX(c->tail_end, gn_live_faults_triggers_end(c->o.faults));
+
+	return end == GN_NEVER ? end : end + gn_live_faults_delay(c->o.faults, GN_NONE);
+}
+
 bool gn_live_commands_are_done(const struct gn_live_commands *c)
 {
-	const gn_time triggers = gn_live_faults_triggers_end(c->o.faults);
-	const gn_time end = GN_MAX(c->tail_end, triggers) + gn_live_faults_delay(c->o.faults, GN_NONE);
+	const gn_time end = gn_live_commands_done_at(c);
 
-	return !c->awaited && triggers != GN_NEVER && gn_now() >= end &&
-	       gn_live_faults_pending(c->o.faults) > end;
+	return !c->awaited && gn_now() >= end && gn_live_faults_pending(c->o.faults) > end;
 }
 
 /* Kill the commands that are still running after an interrupt, and record their output. */

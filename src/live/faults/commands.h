@@ -30,6 +30,9 @@ gn_time gn_live_commands_next(const struct gn_live_commands *c);
  * Faults that are scheduled for the same time as a command are injected before the command starts. */
 int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err);
 
+/* Return when the sleeps and triggers of the schedule end, as far as that is known now; or GN_NEVER. */
+gn_time gn_live_commands_done_at(const struct gn_live_commands *c);
+
 /* Return whether the schedule has finished, including its faults and sleeps. */
 bool gn_live_commands_are_done(const struct gn_live_commands *c);
 

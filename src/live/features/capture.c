@@ -50,14 +50,17 @@ struct gn_live_capture {
 static int read_all(struct shared *s, struct gn_tap_reader *reader, struct gn_in_flight *f)
 {
 	const struct timespec pause = gn_timespec(POLL_INTERVAL);
-	bool over = false;
+	uint64_t seen = 0;
 	int r = 0;
 
-	while (!r && !over) {
-		over = atomic_load(&s->over);
+	while (!r) {
+		const bool over = atomic_load(&s->over);
+
 		r = gn_in_flight_poll(f, reader);
-		if (!over)
-			nanosleep(&pause, NULL);
+		if (over)
+			break;
+		gn_activity_await(GN_ACTIVITY_PACKETS | GN_ACTIVITY_RECORDS, &seen);
+		nanosleep(&pause, NULL);
 	}
 	return r;
 }
@@ -214,6 +217,7 @@ static void stop(struct gn_feature *f)
 	c->tap = gn_tap_free(c->tap);
 	c->shared->drained = f->e->settled && !f->e->losses.all.queued;
 	atomic_store(&c->shared->over, 1);
+	gn_activity_note();
 }
 
 static int write_rows(struct gn_feature *f, struct gn_err *err)

@@ -24,7 +24,7 @@ static bool is_used(const struct gn_topology *t)
 
 static int check_node(const struct gn_node *n, const struct gn_environment *environment, struct gn_err *err)
 {
-	if (n->program->monotonic_offset && environment->is_guest && !environment->has_virtual_time)
+	if (n->program->monotonic_offset && environment->lacks_time_namespaces)
 		return gn_fail(
 			err, -ENOTSUP,
 			"\"monotonic_offset\" needs a time namespace, which the guest kernel lacks; use "

@@ -55,7 +55,7 @@ void gn_fidelity_begin(struct gn_fidelity_monitor *w, const struct gn_nodes *nod
 
 	w->in_guest = in_guest;
 	w->drops = gn_kernel_drops();
-	if (w->has_virtual_time)
+	if (w->computes_instantly)
 		return;
 	gn_program_waits_begin(&w->programs, nodes);
 	gn_cpu_load_begin(&w->kernel, in_guest ? GN_CPU_NO_PROCESSES : on_host);
@@ -75,7 +75,7 @@ void gn_fidelity_limited(struct gn_fidelity_monitor *w, uint32_t node, gn_dur ti
 
 void gn_fidelity_poll(struct gn_fidelity_monitor *w)
 {
-	if (w->has_virtual_time)
+	if (w->computes_instantly)
 		return;
 	gn_cpu_load_poll(&w->kernel);
 	gn_program_waits_poll(&w->programs, w->in_guest);
@@ -182,7 +182,7 @@ void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *m
 {
 	const struct gn_kernel_drops drops = gn_kernel_drops();
 
-	if (!w->has_virtual_time)
+	if (!w->computes_instantly)
 		measure_cpus(w, machine, ret);
 	ret->of[GN_MEASURE_SOFTNET_DROPS].value = (double)(drops.softnet - w->drops.softnet);
 	ret->of[GN_MEASURE_NEIGHBOUR_OVERFLOWS].value = (double)(drops.neighbours - w->drops.neighbours);

@@ -12,8 +12,8 @@
 #include "store/store.h"
 
 struct gn_fidelity_monitor {
-	bool has_virtual_time; /* no process ever waits for a CPU, so the load is not measured */
-	gn_dur limited;	       /* total time that scheduled CPU limits throttled the nodes */
+	bool computes_instantly; /* no process ever waits for a CPU, so the load is not measured */
+	gn_dur limited;		 /* total time that scheduled CPU limits throttled the nodes */
 	bool in_guest; /* the run is in the guest kernel, and the host measures the machine's CPU load */
 	gn_dur sampling_time;	   /* how long gn_fidelity_begin() takes; the caller measures that */
 	struct gn_cpu_load kernel; /* CPU load of the kernel that runs the nodes */

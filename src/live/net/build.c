@@ -122,7 +122,7 @@ static int create_shaper(struct builder *b, struct gn_err *err)
 	}
 	b->shaper_addresses_frames = gn_network_needs_shaper_for_switches(b->t);
 	const int r = gn_user_shaper_new(b->t, &b->net->netns, b->shaper_addresses_frames,
-					 b->o.has_virtual_time, b->o.tunnels, &b->user, err);
+					 b->o.has_exact_timers, b->o.tunnels, &b->user, err);
 
 	b->net->shaper = &b->user->base;
 	return r;

@@ -83,7 +83,7 @@ struct gn_barrier {
 
 struct gn_build_options {
 	enum gn_shaper_kind shaper;
-	bool has_virtual_time;
+	bool has_exact_timers;
 	/* By node, an unused network namespace to set up instead of a new one, or -1; or NULL. Borrowed. */
 	const int *given;
 	gn_network_progress *progress;

@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 
+#include "util/activity.h"
+
 static size_t total_size(const struct gn_shared *s)
 {
 	return s->page_size + s->n * s->slice_size;
@@ -122,6 +124,7 @@ static bool write_below(struct gn_slice *s, uint64_t capacity, uint64_t limit, c
 	}
 	s->records[head & (capacity - 1)] = *r;
 	atomic_store_explicit(&s->head, head + 1, memory_order_release);
+	gn_activity_note();
 	return true;
 }
 

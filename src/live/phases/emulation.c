@@ -97,13 +97,17 @@ static void show_running(struct emulation *e)
 /* Execute the schedule until the next tick. An agent runs no commands itself. */
 static int faults(struct emulation *e, struct gn_err *err)
 {
-	const gn_time end = GN_MIN(gn_now() + (e->behind ? GN_DRAIN_BUDGET : GN_TICK), e->runs_until);
+	const gn_time may_end = gn_emulation_may_end_from(e);
+	const bool is_urgent = e->behind || may_end <= gn_now() || e->t->gossip.n_members;
+	const gn_time end = is_urgent ? e->runs_until : GN_MIN(may_end, e->runs_until);
 	struct gn_descriptor reports = { .fd = gn_command_runners_fd(e->runners) };
 	int r = 0;
 
 	if (e->commands && e->t->n_commands)
 		gn_descriptor_watch(&e->loop, &reports, EPOLLIN); /* on failure, they are polled every tick */
-	while (r == 0 && !e->interrupted && gn_now() < GN_MIN(end, e->runs_until)) {
+	gn_timer_poll(&e->loop, &e->tick, e->behind ? GN_DRAIN_BUDGET : GN_TICK,
+		      is_urgent ? GN_ACTIVITY_ALWAYS : GN_ACTIVITY_RECORDS);
+	while (r == 0 && !e->interrupted && e->tick.serial && gn_now() < GN_MIN(end, e->runs_until)) {
 		const gn_time command = e->commands ? gn_live_commands_next(e->commands) : GN_NEVER;
 
 		gn_event_loop_run_once(&e->loop,
@@ -172,6 +176,7 @@ int gn_emulation_loop(struct emulation *e, int (*tick)(void *context, struct gn_
 			r = tick(context, err);
 	}
 	gn_descriptor_watch(&e->loop, &firings, 0);
+	gn_timer_set(&e->loop, &e->tick, GN_NEVER);
 	gn_live_faults_end_triggers(e->faults);
 	return GN_MIN(r, 0);
 }
@@ -321,7 +326,7 @@ int gn_emulate(const struct gn_emulation_options *o, struct gn_outcome *ret, str
 			       .hosts = -1,
 			       .runs_until = GN_NEVER,
 			       .collector.output = -1,
-			       .monitor.has_virtual_time = o->environment.has_virtual_time,
+			       .monitor.computes_instantly = o->environment.computes_instantly,
 			       .nodes = { .shared.fd = -1, .ready_fd = -1 } };
 
 	e.status = (struct gn_status){ .members = e.t->gossip.n_members,

@@ -162,6 +162,7 @@ struct emulation {
 	struct gn_signals signals;
 	struct gn_event_loop loop;
 	struct gn_descriptor signalled, messages;
+	struct gn_timer tick;
 	int hosts;		/* descriptor of the generated /etc/hosts */
 	struct gn_measure lost; /* the nodes whose process died unexpectedly or had to be killed */
 	gn_time interrupted;	/* when the run was interrupted; 0 until then */
@@ -327,6 +328,9 @@ void gn_emulation_end_test(struct emulation *e, bool was_interrupted);
 /* Return whether the live run should end now, and if so store the reason in e->outcome. Call this function
  * once per timer tick of the main loop. */
 bool gn_emulation_is_over(struct emulation *e);
+
+/* Return from when the mere passing of time can change the result of gn_emulation_is_over(), or GN_NEVER. */
+gn_time gn_emulation_may_end_from(const struct emulation *e);
 
 /* Return the largest sum of delay and jitter of any link direction. */
 gn_dur gn_emulation_longest_link(const struct emulation *e);

@@ -78,6 +78,15 @@ static bool is_done(struct emulation *e)
 	return were_empty && e->links_empty;
 }
 
+gn_time gn_emulation_may_end_from(const struct emulation *e)
+{
+	if (!e->commands || !(e->t->until_done || e->t->until_informed))
+		return GN_NEVER;
+	const gn_time end = gn_live_commands_done_at(e->commands);
+
+	return end > gn_now() || e->schedule_done || gn_faults_await_crash(e->faults) ? end : GN_NEVER;
+}
+
 /* With `until: exited`, an interrupt of the running network is its regular end. A further one counts only
  * after a while, because timeout(1) and sudo(8) can deliver one signal twice. */
 void gn_emulation_interrupt(struct emulation *e)

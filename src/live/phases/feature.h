@@ -46,7 +46,7 @@ struct gn_feature_type {
 			    struct gn_err *err);
 	/* The process is still in the machine's namespaces. */
 	int (*open)(struct gn_feature *f, struct gn_feature_opening *o, struct gn_err *err);
-	void (*size_guest)(struct gn_feature *f, struct gn_vm_options *o); /* add to its memory */
+	void (*size_guest)(struct gn_feature *f, struct gn_vm_options *o); /* its memory and its time */
 	/* The guest has booted. Leave in the directory @result what it needs. */
 	int (*hand_over)(struct gn_feature *f, const char *result, struct gn_err *err);
 
@@ -88,6 +88,10 @@ struct gn_feature_type {
 	void (*stop)(struct gn_feature *f); /* before commands or nodes are stopped, so possibly twice */
 	void (*save)(struct gn_feature *f); /* the nodes have exited; e->ended is 0 after a failed start */
 	int (*write)(struct gn_feature *f, struct gn_err *err); /* the last rows */
+
+	/* On the host: a run in the guest kernel has failed, and has left its files in @dir. */
+	void (*remark_on_failure)(struct gn_feature *f, const struct gn_environment *environment,
+				  const char *dir);
 
 	/* ---- teardown, also after a failure, and from the last feature to the first ---- */
 

@@ -39,12 +39,9 @@ static void write_build_times(struct emulation *e)
 static void write_first_meta(struct emulation *e)
 {
 	struct utsname u;
-	struct tm tm;
-	time_t now = time(NULL);
-	char when[32];
+	char when[GN_DATE_TEXT];
 
 	uname(&u);
-	strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
 	const char *const rows[][2] = {
 		{ "backend", "live" },
 		{ "kernel", u.release },
@@ -53,7 +50,7 @@ static void write_first_meta(struct emulation *e)
 		{ "shaper_reason", e->o->environment.reason },
 		{ "version", GN_VERSION },
 		{ "build", gn_exact_version },
-		{ "started_utc", when },
+		{ "started_utc", gn_format_date(when, time(NULL)) },
 		/* Overwritten at the end, so this value remains only if the main process is killed. */
 		{ "ended_by", "killed" },
 	};

@@ -26,6 +26,8 @@
 #define HOST_LOAD_TIMEOUT GN_SEC
 #define STEP		  (200 * GN_MSEC) /* between two messages of a run in virtual time */
 
+enum { STEP_SHARE = 100 }; /* the steps of a stepped run grow to this part of the time since its last fault */
+
 static const char wall_clock[] =
 	"the run is in virtual time, which a command on the wall clock cannot follow; "
 	"put it into the schedule, or use gossipnet replay --at TIME";
@@ -42,7 +44,8 @@ struct guest {
 	struct gn_cpu_stats machine;
 	bool has_machine; /* the host has sent @machine */
 	uint32_t stepper; /* the session that waits for the end of a step, or 0 */
-	gn_time step_end;
+	gn_time step_end, acted;
+	struct gn_timer step; /* makes sure of a tick after @step_end */
 };
 
 static void send_log(void *context, enum gn_log_level level, const char *text)
@@ -117,6 +120,12 @@ static void handle_act(struct guest *g, const struct gn_channel_message *m)
 		g->stepper = session;
 		return;
 	}
+	if (text && strncmp(text, GN_INSPECT_VERB, strlen(GN_INSPECT_VERB))) {
+		g->acted = gn_now();
+		g->step_end = GN_MIN(g->step_end, g->acted + STEP);
+		if (g->step.serial)
+			gn_timer_set(&g->e->loop, &g->step, g->step_end);
+	}
 	int r = text && g->serves_faults ? gn_emulation_request(g->e, text, &acted, &err) : -EAGAIN;
 
 	gn_channel_send_acted(g->channel, session, r, &acted, err.text);
@@ -186,7 +195,12 @@ static void show_and_listen(struct emulation *e)
 
 	if (g->serves_faults && gn_now() < g->step_end)
 		return;
-	g->step_end = g->serves_faults ? gn_now() + STEP : 0;
+	const gn_dur step =
+		g->job.replay.is_stepped ? GN_MAX(STEP, (gn_now() - g->acted) / STEP_SHARE) : STEP;
+
+	g->step_end = g->serves_faults ? gn_now() + step : 0;
+	if (g->job.replay.is_stepped)
+		gn_timer_set(&e->loop, &g->step, g->step_end ?: GN_NEVER);
 	show(e);
 	on_channel(&g->channel_ready);
 	if (g->stepper) {
@@ -248,8 +262,10 @@ static int receive_job(struct guest *g, struct gn_err *err)
 {
 	struct gn_channel_message m;
 
-	if (gn_guest_has_virtual_time())
+	if (gn_guest_has_virtual_time()) {
+		gn_activity_enable();
 		fsync(gn_channel_fd(g->channel)); /* see show_and_listen() */
+	}
 	int r = gn_channel_wait(g->channel, JOB_TIMEOUT, &m, err);
 
 	if (r < 0)
@@ -326,8 +342,17 @@ static int run_job(struct guest *g, struct gn_outcome *ret, struct gn_err *err)
 
 static void send_done(struct guest *g, int status, uint32_t failed_node)
 {
+	struct gn_err busiest = { "" };
+	struct gn_pack p;
+
 	sync(); /* the host reads run.db as soon as it receives DONE */
-	gn_channel_send_u32s(g->channel, GN_MESSAGE_DONE, GN_U32S((uint32_t)status, failed_node), NULL);
+	if (g->job.environment.has_virtual_time)
+		gn_virtual_kernel_busiest(&busiest);
+	gn_pack_init(&p);
+	gn_pack_u32(&p, (uint32_t)status);
+	gn_pack_u32(&p, failed_node);
+	gn_pack_string(&p, busiest.text);
+	gn_channel_send_pack(g->channel, GN_MESSAGE_DONE, &p, NULL);
 	gn_channel_drain(g->channel, DRAIN_TIMEOUT, NULL);
 }
 

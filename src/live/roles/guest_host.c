@@ -2,6 +2,7 @@
 /* Supervises the User-Mode Linux guest kernel of `gossipnet run` from the host: chooses its memory and users,
  * boots it, sends it the job, relays its messages and guards the files that it writes. The host keeps the
  * control socket, and passes its requests on to the guest. */
+#include "live/fidelity/threads.h"
 #include "live/roles/roles.h"
 
 #include <string.h>
@@ -21,10 +22,14 @@
 #include "topo/check.h"
 #include "topo/ethernet.h"
 #include "topo/load/load.h"
+#include "util/printable.h"
+#include "util/proc.h"
 #include "util/signals.h"
 
 #define BOOT_TIMEOUT	 (60 * GN_SEC)
 #define SHUTDOWN_TIMEOUT (3 * GN_SEC) /* after Ctrl-C; a shutdown normally takes under a second */
+
+enum { HANG_FACTOR = 10 }; /* other load can slow down a healthy guest several times */
 
 struct guest_run {
 	struct gn_run *run;
@@ -40,6 +45,7 @@ struct guest_run {
 	gn_time end_by;		    /* deadline for the guest's shutdown; GN_NEVER until it is requested */
 	struct gn_cpu_load machine; /* host CPU load while the guest runs its nodes */
 	bool watching;		    /* @machine is being sampled */
+	gn_dur limit, spent;	    /* real time; the limit is 0 without virtual time */
 	int status;		    /* exit status of the guest, valid if @done */
 	struct gn_cgroup_events before; /* the boot */
 };
@@ -112,12 +118,26 @@ static void handle_log(struct guest_run *g, const struct gn_channel_message *m)
 		gn_run_log(g->run, (enum gn_log_level)level, translated ?: line);
 }
 
+static int add_cpu(void *sum, pid_t pid)
+{
+	*(gn_dur *)sum += gn_process_cpu(pid) + gn_process_reaped_cpu(pid);
+	gn_proc_visit_children(pid, add_cpu, sum);
+	return 0;
+}
+
 static void handle_done(struct guest_run *g, const struct gn_channel_message *m)
 {
 	struct gn_unpack u = gn_message_payload(m);
 	uint32_t status = gn_unpack_u32(&u);
 
 	g->run->failed_node = gn_unpack_u32(&u);
+	GN_CLEANUP(gn_free_p) char *busiest = gn_unpack_string(&u);
+	gn_dur cpu = 0;
+
+	add_cpu(&cpu, gn_vm_pid(g->vm)); /* time(1) misses the processes that die with the guest */
+	snprintf(g->run->guest_usage, sizeof(g->run->guest_usage), "guest: %.1f s of CPU time%s%s",
+		 (double)cpu / 1e9, busiest && *busiest ? ", " : "", busiest ?: "");
+	gn_make_printable(g->run->guest_usage);
 	g->done = true;
 	g->status = u.bad || status > 3 ? 1 : (int)status;
 }
@@ -212,8 +232,10 @@ static int wait_and_handle(struct guest_run *g, gn_time booted_by, struct gn_err
 	struct pollfd fds[] = { { gn_channel_fd(g->channel), gn_channel_events(g->channel), 0 },
 				{ g->signals.fd, POLLIN, 0 },
 				{ gn_control_fd(g->run->control), POLLIN, 0 } };
+	const gn_time began = gn_now();
 	const bool is_silent = poll(fds, GN_ARRAY_LEN(fds), GN_CPU_LOAD_WINDOW / GN_MSEC) == 0;
 
+	g->spent += GN_MIN(gn_now() - began, GN_CPU_LOAD_WINDOW); /* a suspension does not count */
 	if (g->watching)
 		gn_cpu_load_poll(&g->machine);
 	/* None of these calls blocks. */
@@ -228,6 +250,9 @@ static int wait_and_handle(struct guest_run *g, gn_time booted_by, struct gn_err
 	if (r == 0 && !g->done && gn_now() > g->end_by)
 		r = gn_fail(err, -EINTR,
 			    "interrupted; the guest kernel did not shut down in time and was killed");
+	/* The guest enforces the limit itself, unless it hangs. */
+	if (r == 0 && !g->done && g->limit && g->spent / HANG_FACTOR > g->limit + SHUTDOWN_TIMEOUT)
+		r = gn_vm_fail(g->vm, err);
 	return r == 0 && !g->done && !g->up && gn_now() > booted_by ? gn_vm_fail(g->vm, err) : r;
 }
 
@@ -344,6 +369,7 @@ static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 	struct gn_status booting = { .phase = "booting" };
 
 	GN_FEATURES_DO(g->run->features, size_guest, &vo);
+	g->limit = vo.limit;
 	g->before = gn_cgroups_own_events();
 	int r = gn_vm_start(&vo, &g->vm, err);
 
@@ -355,12 +381,12 @@ static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 	gn_control_set_channel(g->run->control, g->channel);
 	for (const gn_time booted_by = gn_now() + BOOT_TIMEOUT; r == 0 && !g->done;)
 		r = wait_and_handle(g, booted_by, err);
-	if (r == -EIO) /* the kernel has died */
-		r = check_machine(g, err) ?: r;
+	const int cause = r == -EIO ? check_machine(g, err) : 0; /* of the kernel's death */
+
 	gn_forget_on_out_of_memory(g);
 	gn_control_set_channel(g->run->control, NULL);
 	g->vm = gn_vm_free(g->vm);
-	return r;
+	return cause ?: r;
 }
 
 /* Check that the guest can access the topology file, the files that it references, and the result

@@ -9,7 +9,7 @@ static int build_network(struct emulation *e, struct gn_err *err)
 		e->t,
 		&(struct gn_build_options){ .given = e->given_namespaces,
 					    .shaper = e->o->environment.shaper,
-					    .has_virtual_time = e->o->environment.has_virtual_time,
+					    .has_exact_timers = e->o->environment.has_exact_timers,
 					    .progress = gn_emulation_on_building,
 					    .context = e },
 		&e->net, err);

@@ -32,8 +32,9 @@ struct gn_run {
 	FILE *notify;			    /* stream that is notified when run.db exists, or NULL */
 	bool has_database;		    /* run.db exists */
 	char phase[24];			    /* last phase shown */
-	uint32_t failed_node;		    /* as in struct gn_outcome */
-	struct gn_err last_error;	    /* last error shown to the user */
+	char guest_usage[200];	  /* a line of the summary that run.db lacks, since it does not repeat */
+	uint32_t failed_node;	  /* as in struct gn_outcome */
+	struct gn_err last_error; /* last error shown to the user */
 };
 
 /* Publish the status of the run to the progress line, the control socket and the log, and start or stop the

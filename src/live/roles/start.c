@@ -174,6 +174,7 @@ static int run_in_directory(struct gn_run *r, struct gn_err *err)
 		if (status == 0)
 			status = concluded;
 		gn_result_dir_chown(&r->dir);
+		r->wanted.last_line = r->guest_usage;
 		/* After a failure, report that failure rather than an error in the summary. */
 		int shown = gn_result_show(&r->dir, &r->wanted, status ? &quiet : err);
 
@@ -247,6 +248,8 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		gn_run_end_failed_start(&run, o, r, err);
 	if (r > 0)
 		gn_fail(err, r, "%s", run.last_error.text);
+	if (r && r != -EINTR && *run.guest_usage && !o->replay.stops)
+		GN_FEATURES_DO(features, remark_on_failure, &run.environment, run.dir.path);
 	settle_node_data(&run, o->keep_data, r);
 	gn_result_dir_done(&run.dir);
 	/* Callers treat -EINVAL as invalid user input, which an EINVAL from the kernel is not. */

@@ -2,6 +2,7 @@
 #include "live/uml/virtual_kernel.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <sched.h>
@@ -12,6 +13,8 @@
 
 #include "store/cache.h"
 #include "util/data_files.h"
+#include "util/printable.h"
+#include "util/proc.h"
 
 #define FILE_NAME(release) "kernel-" release "-" GN_KERNEL_ID
 
@@ -27,6 +30,19 @@ const char *gn_system_call_name(const char *function)
 	const char *prefix = strstr(function, "sys_");
 
 	return prefix ? prefix + strlen("sys_") : function;
+}
+
+void gn_virtual_kernel_busiest(struct gn_err *ret)
+{
+	char text[128], node[72] = "", process[24] = "";
+	unsigned percent = 0;
+
+	gn_proc_read(text, sizeof(text), AT_FDCWD, GN_VIRTUAL_PARAMETERS "/busiest");
+	if (sscanf(text, "%u %71s %23[^\n]", &percent, node, process) < 2)
+		gn_fail(ret, 0, "%u %% of it for gossipnet's own processes", percent);
+	else
+		gn_fail(ret, 0, "%u %% of it for the process %s in node %s", percent, process, node);
+	gn_make_printable(ret->text);
 }
 
 /* Return the path of the kernel in @dir that has this @release or, without one, is the newest; or NULL. */

@@ -22,6 +22,10 @@ bool gn_is_virtual_kernel(const char *kernel);
 /* Return the part of a kernel function's name, such as "sys_read", that names its system call. */
 const char *gn_system_call_name(const char *function);
 
+/* In that guest, describe which processes have taken the largest part of the real time, such as "85 % of it
+ * for the process sh in node a". */
+void gn_virtual_kernel_busiest(struct gn_err *ret);
+
 /* Find the kernel's executable, for this @release of Linux or, if that is NULL, the one built last. The
  * caller frees *@ret. Return: 0, or -ENOENT with the remedy in @err. */
 int gn_virtual_kernel_find(const char *release, char **ret, struct gn_err *err);

@@ -258,12 +258,12 @@ static int open_file(const struct gn_vm_options *o, int *ret, struct gn_err *err
  * UML's own options need an argument each. The descriptors are those of struct gn_vm_guard_job. */
 static char *own_arguments(const struct gn_vm_options *o, bool has_file)
 {
-	/* Virtual time begins on 2030-01-01, after the times of the machine's files. */
 	if (o->has_virtual_time)
 		return gn_format(
-			"fb_tunnels=none time-travel=inf-cpu time-travel-start=1893456000000000000 virtual_time.seed=%llu "
-			"virtual_time.trace=%d",
-			(unsigned long long)o->seed, has_file ? 4 : 0);
+			"fb_tunnels=none time-travel=inf-cpu time-travel-start=%lld000000000 virtual_time.seed=%llu "
+			"virtual_time.trace=%d virtual_time.limit=%u",
+			(long long)o->start_date, (unsigned long long)o->seed, has_file ? 4 : 0,
+			(unsigned)(o->limit / GN_SEC));
 	/* Skip the slowest steps of the boot: 512 BSD terminals, and a benchmark for Btrfs. */
 	return gn_format(
 		"pty.legacy_count=0 initcall_blacklist=raid6_select_algo,init_btrfs_fs ssl=null ssl0=fd:3%s",
@@ -349,6 +349,11 @@ int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err
 struct gn_channel *gn_vm_channel(const struct gn_vm *vm)
 {
 	return vm->channel;
+}
+
+pid_t gn_vm_pid(const struct gn_vm *vm)
+{
+	return vm->guard.pid;
 }
 
 /* Return whether this console line may explain why the kernel died. */

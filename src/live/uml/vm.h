@@ -29,6 +29,8 @@ struct gn_vm_options {
 	gid_t gid;
 	bool has_virtual_time; /* boot the kernel of virtual_kernel.h, which has no disk */
 	const char *release;   /* of that kernel, as for gn_virtual_kernel_find() */
+	time_t start_date;     /* of that kernel's clock */
+	gn_dur limit;	       /* the real time after which that kernel raises its alarm */
 	uint64_t seed;	       /* of all randomness in that kernel */
 	const char *trace;     /* a new file in which that kernel lists the system calls, or NULL */
 	bool plain;	       /* for tests: behave as if namespaces were not permitted */
@@ -54,6 +56,9 @@ int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err
 
 /* Return the borrowed channel to the guest. -EPIPE on it means that the guest has died; see gn_vm_fail(). */
 struct gn_channel *gn_vm_channel(const struct gn_vm *vm);
+
+/* Return the process from which the kernel and its processes descend. */
+pid_t gn_vm_pid(const struct gn_vm *vm);
 
 /* Fail if the guest's memory file cannot grow, which a program may see as an I/O error. */
 int gn_vm_check_space(const struct gn_vm *vm, struct gn_err *err);

@@ -22,7 +22,8 @@ export const duration = ns => {
  * @param {number} ns
  */
 export const shortDuration = ns => {
-	const [size, unit] = ns < 999.5e3 ? [1e3, "µs"] : ns < 999.5e6 ? [1e6, "ms"] : [1e9, "s"];
+	const [size, unit] = ns < 999.5e3 ? [1e3, "µs"] : ns < 999.5e6 ? [1e6, "ms"]
+		: ns < 3600e9 ? [1e9, "s"] : ns < 172800e9 ? [3600e9, "h"] : [86400e9, "d"];
 
 	return ns ? `${Number((ns / Number(size)).toPrecision(3))} ${unit}` : "0";
 };

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "live/environment/virtual_time.h"
 #include "util/loop.h"
 #include "util/save.h"
 #include "util/spawn.h"
@@ -192,9 +193,9 @@ static int dispatch_runs(struct cores *c, struct gn_err *err)
 	const struct gn_study_order *order = &c->work->order;
 
 	for (uint32_t i = 0; i < c->n_workers && c->next < order->n; i++) {
-		/* A live run of a study needs the machine to itself, unless it is in virtual time. */
-		if (c->workers[i].busy ||
-		    (c->next >= order->n_simulated && c->n_busy && !c->work->plan->has_virtual_time))
+		/* A live run of a study needs the machine to itself, unless load cannot disturb it. */
+		if (c->workers[i].busy || (c->next >= order->n_simulated && c->n_busy &&
+					   !gn_virtual_time_environment(c->work->plan->kernel).is_repeatable))
 			continue;
 		int r = gn_study_worker_request(&c->workers[i], order->runs[c->next], err);
 

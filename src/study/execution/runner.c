@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "live/uml/virtual_kernel.h"
 #include "study/execution/runner.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include "live/environment/virtual_time.h"
 #include "store/directory.h"
 #include "study/analysis/analysis.h"
 #include "study/database.h"
@@ -37,15 +37,14 @@ struct runner {
 static int make_run(const struct gn_study_plan *p, const char *dir, uint32_t run,
 		    struct gn_study_outcome *ret, struct gn_err *err)
 {
-	const char *kernel = p->has_virtual_time ? GN_VIRTUAL_KERNEL : NULL;
-	/* Several runs in virtual time execute at once. */
+	const bool has_company = gn_virtual_time_environment(p->kernel).is_repeatable; /* see pool.c */
 	GN_CLEANUP(gn_free_p)
-	char *files = kernel ? gn_format("%s/live-%u", dir, run + 1) : gn_format("%s/live", dir);
+	char *files = has_company ? gn_format("%s/live-%u", dir, run + 1) : gn_format("%s/live", dir);
 	struct gn_topology *t = NULL;
 	int r = gn_study_load_checked(p, run, &t, err);
 
 	if (!r)
-		r = gn_study_is_live(p, run) ? gn_study_emulate(t, kernel, p->shaper, files, ret, err)
+		r = gn_study_is_live(p, run) ? gn_study_emulate(t, p->kernel, p->shaper, files, ret, err)
 					     : gn_study_simulate(t, ret, err);
 	gn_topology_free(t);
 	return r;

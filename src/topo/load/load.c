@@ -117,6 +117,7 @@ static void plan_top(struct gn_planning *p)
 
 	p->t.seed = raw->seed.number;
 	gn_planning_until(p);
+	gn_planning_dates(p);
 	p->t.log = (enum gn_record_level)raw->log.number;
 	p->t.name = raw->name.text ? gn_arena_copy(&p->arena, raw->name.text, strlen(raw->name.text)) : "";
 }

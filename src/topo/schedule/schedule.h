@@ -205,3 +205,6 @@ bool gn_planning_has_commands(const struct gn_planning *p);
 /* Set the duration of the run and the condition that ends it early, from the topology keys `duration:` and
  * `until:`. */
 void gn_planning_until(struct gn_planning *p);
+
+/* Plan the keys `start_date` and `real_time_limit`. */
+void gn_planning_dates(struct gn_planning *p);

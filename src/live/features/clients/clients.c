@@ -21,7 +21,7 @@
 #include "util/save.h"
 #include "util/spawn.h"
 
-#define SILENCE_MAX   (30 * GN_SEC) /* a running client sends a record every second */
+#define SILENCE_MAX   (30 * GN_SEC) /* a client that is finishing sends a record every second */
 #define ABORT_SILENCE (5 * GN_SEC)
 
 /* A client that is late by less than this, or than its interval, cannot cause an outage by itself. */
@@ -99,7 +99,7 @@ static int start_one(struct gn_clients *c, struct gn_client_instance *i, int hos
 		.enter = { gn_network_netns(c->e->net, i->node), c->e->t->nodes[i->node].name,
 			   .hosts = hosts },
 		.result_dir = c->e->o->dir,
-		.has_virtual_time = c->e->o->environment.has_virtual_time,
+		.has_exact_timers = c->e->o->environment.has_exact_timers,
 		.socket = ends[1],
 		.parent = self,
 	};

@@ -16,6 +16,7 @@
 #include "live/netlink/netlink.h"
 #include "live/shaper/frame.h"
 #include "topo/usage.h"
+#include "util/activity.h"
 #include "util/priority.h"
 #include "util/privileges.h"
 
@@ -126,6 +127,8 @@ enum {
 	/* An interval is at least this many times as long as the CPU time of a sample. */
 	COST_FACTOR = 60,
 	COST_FACTOR_WRITTEN = 4, /* if the file sets the interval */
+	/* Where idle time is free, this many samples come as planned, and as many in the rest of the run. */
+	SAMPLES = 200,
 };
 
 struct node {
@@ -165,6 +168,7 @@ static void queue_row(struct sampler *s, const struct gn_usage_row *row)
 
 	s->m->rows[head % gn_sampler_capacity(s->t)] = *row;
 	atomic_store_explicit(&s->m->head, head + 1, memory_order_release);
+	gn_activity_note();
 }
 
 /* ---- traffic ---- */
@@ -197,6 +201,7 @@ void gn_sampler_add_segment(struct gn_sampler_memory *m, const struct gn_tcp_seg
 	}
 	*oldest = (struct gn_connection_row){ (gn_dur)t, s->src, s->dst, s->port, (uint16_t)event };
 	m->connections_queued++;
+	gn_activity_note();
 }
 
 static bool is_before_mark(const struct gn_header_ring *r)
@@ -229,7 +234,7 @@ static void read_packets(struct sampler *s, gn_time until)
 {
 	struct pollfd fds[RINGS_MAX + 1] = { { .fd = s->o->socket, .events = POLLIN } };
 	const gn_time now = gn_now();
-	const gn_dur wait = until > now ? GN_MIN(until - now, GN_SEC) : 0;
+	const gn_dur wait = until > now ? GN_MIN(until - now, GN_RUN_MAX) : 0;
 	bool reached = true;
 	char call;
 
@@ -382,8 +387,10 @@ static void sample(struct sampler *s, gn_dur t)
 static gn_dur choose_interval(const struct sampler *s)
 {
 	const struct gn_usage_plan *plan = s->t->usage;
-	const gn_dur least = sample_cost(s) * (plan->interval_written ? COST_FACTOR_WRITTEN : COST_FACTOR);
+	gn_dur least = sample_cost(s) * (plan->interval_written ? COST_FACTOR_WRITTEN : COST_FACTOR);
 
+	if (s->o->skips_idle_time && !plan->interval_written && s->sampled >= SAMPLES * plan->interval)
+		least = (s->t->duration - 1) / SAMPLES;
 	return (least / plan->interval + 1) * plan->interval;
 }
 

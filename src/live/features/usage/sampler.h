@@ -82,7 +82,7 @@ struct gn_sampler_options {
 	const struct gn_shared *shared;	 /* with the nodes */
 	int socket;
 	pid_t parent;
-	bool in_guest;
+	bool in_guest, skips_idle_time; /* as in struct gn_environment */
 };
 
 /* Queue the event that a segment shows, if there is one. @sent is a time of CLOCK_REALTIME. */

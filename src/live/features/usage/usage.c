@@ -22,7 +22,7 @@ struct gn_usage {
 	const struct gn_topology *t;
 	const struct gn_nodes *nodes;
 	const struct gn_cancel_check *cancel;
-	bool has_virtual_time; /* the kernel's CPU times then say nothing about the programs */
+	bool computes_instantly; /* the kernel's CPU times then say nothing about the programs */
 	struct gn_sampler_memory *memory;
 	struct gn_node_pids *pids; /* follows @memory in the same mapping */
 	size_t size;
@@ -71,8 +71,8 @@ static int map_memory(struct gn_usage *u, struct gn_err *err)
 	return 0;
 }
 
-static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends, bool in_guest,
-			 struct gn_err *err)
+static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends,
+			 const struct gn_environment *environment, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) int *keep = gn_alloc(ends->n_netns + 2, sizeof(*keep));
 	const pid_t parent = getpid();
@@ -91,8 +91,9 @@ static int spawn_sampler(struct gn_usage *u, const struct gn_far_ends *ends, boo
 						      .keep = { keep, ends->n_netns + 2 } },
 			  err);
 	if (u->pid == 0)
-		gn_sampler_run(&(struct gn_sampler_options){ u->t, ends, u->memory, u->pids,
-							     &u->nodes->shared, pair[1], parent, in_guest });
+		gn_sampler_run(&(struct gn_sampler_options){
+			u->t, ends, u->memory, u->pids, &u->nodes->shared, pair[1], parent,
+			environment->is_guest, environment->skips_idle_time });
 	close(pair[1]);
 	return GN_MIN(u->pid, 0);
 }
@@ -112,12 +113,12 @@ static int start_sampler(struct gn_feature *f, struct gn_err *err)
 	*u = (struct gn_usage){ .t = f->t,
 				.nodes = &f->e->nodes,
 				.cancel = &f->e->cancel,
-				.has_virtual_time = environment->has_virtual_time,
+				.computes_instantly = environment->computes_instantly,
 				.socket = -1 };
 	int r = map_memory(u, err);
 
 	if (r == 0)
-		r = spawn_sampler(u, &ends, environment->is_guest, err);
+		r = spawn_sampler(u, &ends, environment, err);
 	if (r < 0)
 		return r;
 	r = gn_hide_from_children(u->memory, u->size);
@@ -169,7 +170,7 @@ static void store_row(const struct gn_usage *u, const struct gn_usage_row *row, 
 		gn_store_row(store, GN_TABLE_RESOURCE,
 			     GN_ROW(gn_id(row->resource.node), gn_integer((int64_t)row->t),
 				    gn_if_known(row->resource.has_process,
-						u->has_virtual_time ? 0 : row->resource.cpu),
+						u->computes_instantly ? 0 : row->resource.cpu),
 				    gn_if_known(row->resource.has_process, row->resource.memory),
 				    gn_if_known(row->resource.has_bytes, row->resource.sent),
 				    gn_if_known(row->resource.has_bytes, row->resource.received)));

@@ -193,6 +193,7 @@ static void *scan(void *argument)
 {
 	struct gn_intercept_settings *s = sandbox.log.settings;
 	const struct timespec interval = gn_timespec(SCAN_INTERVAL);
+	uint64_t seen = 0;
 	struct gn_err why;
 
 	for (;;) {
@@ -203,6 +204,8 @@ static void *scan(void *argument)
 			gn_intercept_report(s, &why);
 		if (sandbox.is_traced || !s->has_clock_fault)
 			gn_clock_await_change(s, sequence, NULL);
+		else
+			gn_activity_await(GN_ACTIVITY_CALLS, &seen);
 	}
 	return argument;
 }

@@ -134,7 +134,7 @@ static void on_poll(struct gn_timer *timer)
 		check(f, false);
 	else if (changed)
 		f->poll_interval = FAST_POLL;
-	gn_timer_set(f->loop, timer, gn_now() + f->poll_interval);
+	gn_timer_poll(f->loop, timer, f->poll_interval, GN_ACTIVITY_CALLS);
 }
 
 void gn_follower_flush(struct gn_follower *f)

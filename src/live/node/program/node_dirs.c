@@ -33,7 +33,7 @@ int gn_node_dirs_check_space(const char *result_dir, const struct gn_environment
 		err, -ENOSPC,
 		"the disk for the nodes' files is full, so files and output in %s may be cut short; %s",
 		nodes,
-		environment->has_virtual_time
+		environment->has_memory_disk
 			? "in virtual time, these files may fill only half of the guest's memory, so store less"
 		: environment->is_guest && fs.f_type == TMPFS_MAGIC
 			? "install e2fsprogs, and choose a directory on a Linux file system with -o"

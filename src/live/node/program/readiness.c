@@ -7,11 +7,10 @@
 
 #define PROBE_INTERVAL (20 * GN_MSEC) /* interval of readiness probes */
 
-/* In virtual time, fifty commands a second would take most of the real time of a program that starts slowly.
- */
+/* Where commands take no time, fifty a second would use most of the real time of a slow start. */
 static gn_dur probe_interval(const struct gn_supervisor *s)
 {
-	if (!s->prober || !s->common->setting.environment.has_virtual_time)
+	if (!s->prober || !s->common->setting.environment.computes_instantly)
 		return PROBE_INTERVAL;
 	return GN_MIN(GN_MAX((gn_now() - s->started_at) / 2, PROBE_INTERVAL), 2 * GN_SEC);
 }
@@ -29,7 +28,7 @@ static void on_probe(struct gn_timer *timer)
 	}
 	if (s->prober && !gn_exchanger_in_flight(s->prober))
 		gn_exchange_start(s->prober, NULL, GN_NEVER, 0);
-	gn_timer_set(&s->loop, timer, gn_now() + probe_interval(s));
+	gn_timer_poll(&s->loop, timer, probe_interval(s), s->prober ? GN_ACTIVITY_ALWAYS : GN_ACTIVITY_CALLS);
 }
 
 static void on_probe_exit(void *context, uint64_t tag GN_UNUSED, const struct gn_exchange_result *result)

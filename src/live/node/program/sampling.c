@@ -35,8 +35,7 @@ static void on_sample(struct gn_timer *timer)
 {
 	struct gn_supervisor *s = timer->context;
 	struct gn_counters *c = &s->own.slice->counters;
-	const gn_time now = gn_now();
-	const gn_dur late = now - s->sample_at;
+	const gn_dur late = gn_now() - timer->at;
 
 	if (!s->begun.events) { /* the run has begun */
 		atomic_fetch_add_explicit(&c->lateness[gn_lateness_bucket(late)], 1, memory_order_relaxed);
@@ -45,13 +44,12 @@ static void on_sample(struct gn_timer *timer)
 			atomic_store_explicit(&c->lateness_max, late, memory_order_relaxed);
 		gn_supervisor_count_packets(s);
 	}
-	s->sample_at = GN_MAX(s->sample_at + SAMPLE_INTERVAL, now);
-	gn_timer_set(&s->loop, timer, s->sample_at);
+	gn_timer_poll(&s->loop, timer, SAMPLE_INTERVAL,
+		      s->begun.events ? GN_ACTIVITY_ALWAYS : GN_ACTIVITY_PACKETS);
 }
 
 void gn_supervisor_start_sampling(struct gn_supervisor *s)
 {
 	s->sample = (struct gn_timer){ .on_expire = on_sample, .context = s };
-	s->sample_at = gn_now() + SAMPLE_INTERVAL;
-	gn_timer_set(&s->loop, &s->sample, s->sample_at);
+	gn_timer_set(&s->loop, &s->sample, gn_now() + SAMPLE_INTERVAL);
 }

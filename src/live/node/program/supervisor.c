@@ -25,7 +25,7 @@
 #define RESTART_DELAY_MAX   (60 * GN_SEC)   /* as in Docker, a container's delay doubles up to this limit, */
 #define STABLE_TIME	    (10 * GN_SEC)   /* unless its program has run for this long */
 #define PAUSE_POLL_INTERVAL (5 * GN_MSEC)   /* interval for checking whether the node is still paused */
-#define VIRTUAL_START_MAX   (50 * GN_MSEC)  /* longest delay of a start in virtual time */
+#define STAGGER_MAX	    (50 * GN_MSEC)  /* see start_soon() */
 
 /* ---- messages ---- */
 
@@ -88,7 +88,7 @@ pid_t gn_supervisor_spawn(struct gn_supervisor *s, gn_strv words, const char *ev
 bool gn_supervisor_defer_if_paused(struct gn_supervisor *s, struct gn_timer *timer)
 {
 	if (s->paused)
-		gn_timer_set(&s->loop, timer, gn_now() + PAUSE_POLL_INTERVAL);
+		gn_timer_poll(&s->loop, timer, PAUSE_POLL_INTERVAL, GN_ACTIVITY_RECORDS);
 	return s->paused;
 }
 
@@ -124,7 +124,7 @@ static void on_start(struct gn_timer *timer)
 		gn_supervisor_report_start(s);
 }
 
-/* In virtual time, programs that start together would tick in lockstep, which splits the votes of Raft far
+/* With exact timers, programs that start together would tick in lockstep, which splits the votes of Raft far
  * more often than on real machines. */
 static void start_soon(struct gn_supervisor *s)
 {
@@ -132,7 +132,7 @@ static void start_soon(struct gn_supervisor *s)
 
 	gn_rand_init(&rand, s->t->seed, GN_RAND_START,
 		     gn_rand_generation_index(s->job->node, s->job->generation));
-	gn_timer_set(&s->loop, &s->restart, gn_now() + gn_rand_below(&rand, VIRTUAL_START_MAX));
+	gn_timer_set(&s->loop, &s->restart, gn_now() + gn_rand_below(&rand, STAGGER_MAX));
 }
 
 /* Start the program for the first time, unless it must wait for its dependencies. */
@@ -141,7 +141,7 @@ static void begin(struct gn_supervisor *s)
 	s->waiting = s->program->n_dependencies && !atomic_load(&s->own.slice->orders.released);
 	if (s->waiting)
 		gn_supervisor_publish(s);
-	else if (!s->stopping && s->common->setting.environment.has_virtual_time)
+	else if (!s->stopping && s->common->setting.environment.has_exact_timers)
 		start_soon(s);
 	else if (!s->stopping)
 		on_start(&s->restart);

@@ -40,9 +40,8 @@ struct gn_supervisor {
 	uint64_t *known;		 /* bitmap of the events that have arrived */
 	uint8_t *noticed;		 /* per event: a mask of the enum gn_notice that were logged */
 	uint32_t max_events;		 /* includes events that may be published during the run */
-	gn_time sample_at;
-	gn_time stopped_at; /* when the stop signal was sent; valid if .stopping */
-	gn_time resumed_at; /* when the last pause ended, or 0 */
+	gn_time stopped_at;		 /* when the stop signal was sent; valid if .stopping */
+	gn_time resumed_at;		 /* when the last pause ended, or 0 */
 	uint64_t packets_before, bytes_before;
 	uint32_t next;				    /* index of the next event that this node publishes */
 	pid_t pid;				    /* the program's PID, or 0 if it is not running */

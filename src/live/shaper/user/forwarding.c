@@ -230,7 +230,7 @@ static struct sleep plan_sleep(const struct gn_worker *w, gn_time now)
 
 	if (has_frames && w->arrival_gap < nap / 4 && now < w->last_arrival + nap)
 		return (struct sleep){ .until = GN_MIN(GN_MAX(due, now + NAP_MIN), nap_end) };
-	if (due != GN_NEVER && due > now + LONG_SLEEP && !w->all->has_virtual_time)
+	if (due != GN_NEVER && due > now + LONG_SLEEP && !w->all->has_exact_timers)
 		return (struct sleep){ .until = due - w->lead, .watches = due > nap_end, .early = true };
 	return (struct sleep){ .until = due, .watches = due > nap_end };
 }

@@ -41,7 +41,7 @@ struct gn_workers {
 	struct gn_worker *each;
 	uint32_t n;
 	gn_dur min_delay;      /* see gn_links_min_delay() */
-	bool has_virtual_time; /* every sleep ends on time */
+	bool has_exact_timers; /* every sleep ends on time */
 	atomic_bool pausing;
 	pthread_mutex_t pause;
 	/* How late recent packets were sent to a switch or router, which may pass them to another link. The

@@ -271,7 +271,7 @@ static int start(struct shaper *s, struct gn_err *err)
 	if (!r && s->p->paths && gn_user_paths_init(&s->workers.links.paths, s->p->shapes->t, s->p->paths))
 		r = gn_fail(err, -ENOMEM, "out of memory for the matrix of the network");
 	s->workers.tunnels = s->p->tunnels;
-	s->workers.has_virtual_time = s->p->has_virtual_time;
+	s->workers.has_exact_timers = s->p->has_exact_timers;
 	if (!r)
 		r = gn_workers_open(&s->workers, count_workers(), err);
 	if (!r)

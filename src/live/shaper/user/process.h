@@ -55,7 +55,7 @@ struct gn_shaper_process {
 	int socket; /* the first reply tells whether the shaper has started */
 	pid_t parent;
 	const struct gn_tunnels *tunnels; /* NULL in a local run */
-	bool has_virtual_time;
+	bool has_exact_timers;
 };
 
 /* Run the shaper in a new child process, without privileges, until its socket closes. */

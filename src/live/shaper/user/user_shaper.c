@@ -440,7 +440,7 @@ static void hide_from_nodes(const struct gn_user_shaper *s)
 		gn_hide_from_children(s->base.paths, paths_size(s->base.t));
 }
 
-static int start_process(struct gn_user_shaper *s, bool has_virtual_time, struct gn_err *err)
+static int start_process(struct gn_user_shaper *s, bool has_exact_timers, struct gn_err *err)
 {
 	const struct timeval timeout = { .tv_sec = REPLY_TIMEOUT_S };
 	int ends[2], r;
@@ -451,7 +451,7 @@ static int start_process(struct gn_user_shaper *s, bool has_virtual_time, struct
 	setsockopt(s->socket, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
 	const struct gn_shaper_process p = { &s->base.shapes, s->diversions, s->report,
 					     s->base.paths,   s->wire.netns, ends[1],
-					     getpid(),	      s->tunnels,    has_virtual_time };
+					     getpid(),	      s->tunnels,    has_exact_timers };
 	/* With autogroup scheduling, a session of its own keeps the shaper out of the queue of busy nodes. */
 	const struct gn_spawn_options o = { .name = "the link shaper",
 					    .new_session = true,
@@ -473,7 +473,7 @@ static int start_process(struct gn_user_shaper *s, bool has_virtual_time, struct
 }
 
 int gn_user_shaper_new(const struct gn_topology *t, const struct gn_namespaces *netns, bool addresses_frames,
-		       bool has_virtual_time, const struct gn_tunnels *tunnels, struct gn_user_shaper **ret,
+		       bool has_exact_timers, const struct gn_tunnels *tunnels, struct gn_user_shaper **ret,
 		       struct gn_err *err)
 {
 	struct gn_user_shaper *s = *ret = gn_alloc(1, sizeof(*s));
@@ -499,5 +499,5 @@ int gn_user_shaper_new(const struct gn_topology *t, const struct gn_namespaces *
 	for (uint32_t d = 0; d < 2 * t->n_links; d++) /* these get no bypass in the first place */
 		if (s->diversions->since[d] == GN_DIVERTING)
 			s->diversions->since[d] = 0;
-	return start_process(s, has_virtual_time, err);
+	return start_process(s, has_exact_timers, err);
 }

@@ -27,7 +27,7 @@ struct gn_user_shaper {
  * failure. With @addresses_frames, all frames for a switch pass the shaper, which addresses them in place of
  * the rule in live/netlink/nft.h. @tunnels is NULL in a local run; an agent has measured them. */
 int gn_user_shaper_new(const struct gn_topology *t, const struct gn_namespaces *netns, bool addresses_frames,
-		       bool has_virtual_time, const struct gn_tunnels *tunnels, struct gn_user_shaper **ret,
+		       bool has_exact_timers, const struct gn_tunnels *tunnels, struct gn_user_shaper **ret,
 		       struct gn_err *err);
 
 /* Return whether the kernel is to forward a link direction by itself. It never does if an end of

@@ -212,9 +212,9 @@ static int client_requests_open(struct gn_client *c, struct gn_err *err)
 				       : gn_client_exchanger(c, o, &c->requests, err);
 }
 
-#define FLUSH_INTERVAL	       (20 * GN_MSEC)
-#define VIRTUAL_FLUSH_INTERVAL (200 * GN_MSEC) /* a client cannot stall there, and each wakeup is costly */
-#define ALIVE_INTERVAL	       GN_SEC
+#define FLUSH_INTERVAL	     (20 * GN_MSEC)
+#define EXACT_FLUSH_INTERVAL (200 * GN_MSEC) /* with exact timers, a client cannot stall */
+#define ALIVE_INTERVAL	     GN_SEC
 
 enum { QUEUE_MAX = 1 << 19 }; /* records that may wait for the main process during the run */
 
@@ -284,13 +284,15 @@ static void on_flush(struct gn_timer *timer)
 
 	if (c->in_flight || (c->n_queued && p->stage < VERIFYING))
 		c->lateness_max = GN_MAX(c->lateness_max, now - timer->at);
-	if (!c->n_queued && now > p->flushed + ALIVE_INTERVAL)
+	if (!c->n_queued && p->stage != RUNNING && now > p->flushed + ALIVE_INTERVAL)
 		gn_client_report(c, &(struct gn_client_record){ .type = GN_CLIENT_ALIVE });
-	if (c->n_queued)
+	if (c->n_queued) {
 		p->flushed = now;
+		gn_activity_note();
+	}
 	deliver(c, MSG_DONTWAIT);
-	gn_timer_set(&c->loop, timer,
-		     now + (c->o->has_virtual_time ? VIRTUAL_FLUSH_INTERVAL : FLUSH_INTERVAL));
+	gn_timer_poll(&c->loop, timer, c->o->has_exact_timers ? EXACT_FLUSH_INTERVAL : FLUSH_INTERVAL,
+		      p->stage == RUNNING ? GN_ACTIVITY_RECORDS : GN_ACTIVITY_ALWAYS);
 }
 
 /* ---- orders and signals ---- */

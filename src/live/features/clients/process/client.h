@@ -99,7 +99,7 @@ struct gn_client_process_options {
 	uint32_t instance, node;
 	struct gn_enter enter;
 	const char *result_dir; /* absolute */
-	bool has_virtual_time;
+	bool has_exact_timers;
 	int socket;
 	int parent; /* pidfd */
 };

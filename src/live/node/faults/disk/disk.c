@@ -28,7 +28,9 @@ struct listener {
 	struct gn_undo_log log;
 	struct request *requests;
 	struct gn_timer write_back;
-	int root; /* of the processes; negative until a file is mapped */
+	int root;	     /* of the processes; negative until a file is mapped */
+	uint64_t calls_seen; /* see gn_activity_since() */
+	gn_time clean_by;    /* when the data of the latest calls has been written back */
 };
 
 struct request {
@@ -257,7 +259,10 @@ static void on_write_back(struct gn_timer *timer)
 		if (gn_record_write_back(&l->log, l->root, false, &why) < 0)
 			gn_intercept_report(l->log.settings, &why);
 	}
-	gn_timer_set(l->loop, timer, gn_now() + GN_SEC);
+	if (gn_activity_since(GN_ACTIVITY_CALLS, &l->calls_seen))
+		l->clean_by = gn_now() + GN_WRITE_BACK_TIME + 2 * GN_WRITE_BACK_INTERVAL;
+	gn_timer_poll(l->loop, timer, GN_SEC,
+		      gn_now() < l->clean_by ? GN_ACTIVITY_ALWAYS : GN_ACTIVITY_CALLS);
 }
 
 /* The node may have had no process for a while, so the files are examined before @c can change them. */
@@ -408,8 +413,8 @@ void gn_disk_serve(struct gn_event_loop *loop, int listener, const struct gn_und
 {
 	struct listener *l = gn_alloc(1, sizeof(*l));
 
-	*l = (struct listener){ { .fd = listener, .on_ready = on_call, .context = l }, loop, *log, NULL,
-				{ .on_expire = on_write_back, .context = l },	       -1 };
+	*l = (struct listener){ { .fd = listener, .on_ready = on_call, .context = l }, loop,	  *log, NULL,
+				{ .on_expire = on_write_back, .context = l },	       .root = -1 };
 	if (gn_descriptor_watch(loop, &l->descriptor, EPOLLIN) == 0)
 		return;
 	gn_intercept_report(log->settings, &(struct gn_err){ "out of memory for disk faults" });
