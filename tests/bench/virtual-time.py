@@ -8,6 +8,13 @@ exit status is 1 unless all tables of a cluster are identical, and all verdicts 
 `speed` runs etcd and Redis Sentinel on one core, and live. It needs an idle machine. The exit status is 1
 unless virtual time passes 10 and 25 times as fast as real time.
 
+`idle` runs clusters that wait for a day, a week or a year. The exit status is 1 unless the day of two
+sleeping programs takes at most 2 s of CPU time, and that of an idle nginx at most 10 s.
+
+`processes` starts 1000 processes from dash and from bash, natively and in virtual time.
+
+`recipes` runs Patroni and Galera in virtual time. For this and `processes`, GN names another gossipnet.
+
 `agree` compares the outage after the death of a leader with that in live runs, over 20 seeds. It needs an
 idle machine. The exit status is 1 if `gossipnet compare` finds a difference in the outage.
 
@@ -142,6 +149,66 @@ def speed(args, work):
     return good
 
 
+def cpu_of(work, name, topology):
+    """Return the median CPU time of three runs on one core."""
+    file = work / f"{name}.yaml"
+    file.write_text(json.dumps(topology))
+    work.chmod(0o755)
+    core = {min(os.sched_getaffinity(0))}
+    results = [work / f"{name}-{i}" for i in range(3)]
+    cpu = sorted(timed(file, result, VIRTUAL, preexec_fn=lambda: os.sched_setaffinity(0, core))[1]
+                 for result in results)
+    if query(results[0], "SELECT value FROM meta WHERE key = 'failure'"):
+        sys.exit(f"{name} has failed")
+    return cpu[1]
+
+
+def pair(duration, a, b=None, **keys):
+    return {"duration": duration, "nodes": [{"name": "a", **a}, {"name": "b", **(b or {})}],
+            "links": [{"between": ["a", "b"], "delay": "1ms"}], **keys}
+
+
+def idle(args, work):
+    sleep = {"command": "exec sleep infinity"}
+    (work / "nginx.conf").write_text(
+        "daemon off; pid /tmp/pid; events {} http { access_log off; server { listen 80; return 200; } }")
+    nginx = {"command": "mkdir /var/lib/nginx; exec /usr/sbin/nginx -e stderr -c $PWD/nginx.conf",
+             "ready": {"port": 80}}
+    client = {"name": "get", "node": "b", "target": "a", "every": "10m", "http": "http://$TARGET/"}
+    good = True
+    row("cluster", "duration", "CPU seconds")
+    for i, (name, topology, bound) in enumerate([
+            ("two sleeping programs", pair("1d", sleep, sleep), 2),
+            ("two sleeping programs", pair("365d", sleep, sleep), None),
+            ("idle nginx", pair("1d", nginx), 10),
+            ("nginx with a request every 10 minutes", pair("7d", nginx, clients=[client]), None)]):
+        cpu = cpu_of(work, f"idle-{i}", topology)
+        row(name, topology["duration"], f"{cpu:.1f}")
+        good &= not bound or cpu <= bound
+    return good
+
+
+def processes(args, work):
+    def loop(shell, n):
+        return [shell, "-c", f"i=0; while [ $i -lt {n} ]; do /bin/true; i=$((i + 1)); done"]
+    row("shell", "CPU ms per process natively", "in virtual time")
+    for shell in "dash", "bash":
+        native = busy_seconds()
+        subprocess.run(loop(shell, 1000), check=True)
+        native = busy_seconds() - native
+        none, many = (cpu_of(work, f"{shell}-{n}", pair("1m", {"command": loop(shell, n), "expect": "exit 0"},
+                                                        until="done")) for n in (0, 1000))
+        row(shell, f"{native:.1f}", f"{many - none:.1f}")
+    return True
+
+
+def recipes(args, work):
+    row("recipe", "CPU seconds")
+    for name in args.names or ["patroni", "galera"]:
+        row(name, f"{timed(ROOT / f'topo/{name}.yaml', work / name, VIRTUAL)[1]:.0f}")
+    return True
+
+
 def agree(args, work):
     good = True
     for name, duration, jobs in ("etcd", "8s", 2), ("sentinel", "45s", 10):
@@ -240,7 +307,8 @@ def instructions(args, work):
 
 
 def main():
-    commands = {f.__name__: f for f in (repeat, speed, agree, findings, containers, instructions)}
+    commands = {f.__name__: f for f in (repeat, speed, idle, processes, recipes, agree, findings, containers,
+                                        instructions)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("command", choices=commands)
     parser.add_argument("names", nargs="*", help="the clusters, entries or files")
