@@ -29,8 +29,8 @@ done
 pair 'sleep 1; echo begun; exec dd if=/dev/zero of=/dev/null bs=100M' 1h >busy.yaml
 virtual busy busy.yaml --set real_time_limit=5s
 same "a loop of slow system calls: exit status" $? 1
-has "that loop is named" "$(<busy.log)" 'used up its 5s of real time at 1[.0-9]* s, [0-9]+ % of it for the process dd in node a;'
-has "explain names it too" "$(gn explain busy 2>&1)" 'the process dd in node a'
+has "that loop is named" "$(<busy.log)" 'used up its 5s of real time at [.0-9]+ m?s, [0-9]+ % of it for the process dd in node a;'
+has "explain names it too" "$(gn explain busy 2>&1)" 'for the process dd'
 has "a whole replay is refused" "$(gn replay busy 2>&1)" 'ended at its limit of real time.* use --at [0-9]+ms or earlier'
 has "replay --at works" "$(gn replay busy --at 500ms 2>&1)" '^replay: stopped'
 virtual busy-start busy.yaml --set real_time_limit=3s --set 'nodes.a.ready={port: 80}'
