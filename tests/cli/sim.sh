@@ -110,7 +110,7 @@ for file in ideal rounds; do
 	kill -INT $!
 	wait $!
 	same "$file, interrupted: exit status" $? 1
-	has "$file: progress" "$(cat said)" '^simulating, [0-9.]+ of [0-9.e+]+ s, [0-9.]+ million steps/s'
+	has "$file: progress" "$(cat said)" '^simulating, [0-9.]+ of 7 days, [0-9.]+ million steps/s'
 	has "$file, interrupted: message" "$(cat said)" 'interrupted; the partial result is kept'
 	same "$file, interrupted: meta" "$(db $file-int "SELECT value FROM meta WHERE key = 'ended_by'")" interrupt
 	same "$file, interrupted: the partial result is kept" "$(db $file-int "SELECT sum(informed) FROM spread")" 6000

@@ -275,5 +275,5 @@ refuses "the clock library with musl" "image: 'docker-archive:musl.tar', faults:
 { nodes && echo "  - {name: n, $app, faults: [disk]}"; } >disk.yaml
 has "a disk fault with one ID" "$(as_user 0 gossipnet run disk.yaml -o "$work/home-0/disk" 2>&1)" \
 	'node n: disk faults do not work in a container with only one user ID'
-refuses "the guest kernel" "$app" 'node n runs a container, which the guest kernel does not' --kernel uml
+refuses "the guest kernel" "$app" 'node n runs a container, which this guest kernel does not' --kernel uml
 finish

@@ -232,7 +232,8 @@ static const struct {
 	  "t.yaml:1:1: unknown key \"nods\" (did you mean \"nodes\"?)\n" },
 	{ "unknown key, no neighbour", LAN "colour: red\n",
 	  "t.yaml:3:1: unknown key \"colour\"; the valid keys of a topology are name, seed, duration, "
-	  "until, log, capture, resource_interval, ports_from, port_names, include, compose, nodes, regions, links, "
+	  "until, start_date, real_time_limit, "
+	  "log, capture, resource_interval, ports_from, port_names, include, compose, nodes, regions, links, "
 	  "networks, generate, routes, lan, routing, strict, tuned, network, gossip, events, folder, "
 	  "schedule, clients, checks, hunt\n" },
 	{ "what Mininet calls it", MESH("bw: 10"),
