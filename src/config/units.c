@@ -185,8 +185,12 @@ const char *gn_unit_format(enum gn_quantity quantity, uint64_t value, char buf[G
 		format_fraction(buf, value, 12, "");
 		return buf;
 	}
-	for (size_t i = 1; value && i < q->n_suggested; i++) {
-		if (value % q->units[i].factor == 0)
+	/* Results store some durations of up to a day as text, and released versions wrote them in minutes.
+	 */
+	const size_t n = quantity == GN_QUANTITY_DURATION && value > GN_DAY ? q->n : q->n_suggested;
+
+	for (size_t i = 1; value && i < n; i++) {
+		if (value % q->units[i].factor == 0 && q->units[i].factor > best->factor)
 			best = &q->units[i];
 	}
 	snprintf(buf, GN_UNIT_TEXT, "%" PRIu64 "%s", value / best->factor, best->name);

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "config/units.h"
+#include "util/time.h"
 #include "util/util.h"
 
 static void quantities_are_exact(void **state)
@@ -133,6 +134,10 @@ static void values_are_formatted(void **state)
 		{ GN_QUANTITY_DURATION, 1500000, "1500us" },
 		{ GN_QUANTITY_DURATION, UINT64_C(60000000000), "1m" },
 		{ GN_QUANTITY_DURATION, UINT64_MAX, "18446744073709551615ns" },
+		{ GN_QUANTITY_DURATION, GN_DAY, "1440m" },
+		{ GN_QUANTITY_DURATION, GN_DAY + GN_SEC, "86401s" },
+		{ GN_QUANTITY_DURATION, 36 * GN_HOUR, "36h" },
+		{ GN_QUANTITY_DURATION, 400 * GN_DAY, "400d" },
 		{ GN_QUANTITY_RATE, 1500000, "1500kbit" },
 		{ GN_QUANTITY_SIZE, 1024, "1k" },
 		{ GN_QUANTITY_PERCENT, 10000, "1%" },
