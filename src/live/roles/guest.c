@@ -45,7 +45,8 @@ struct guest {
 	bool has_machine; /* the host has sent @machine */
 	uint32_t stepper; /* the session that waits for the end of a step, or 0 */
 	gn_time step_end, acted;
-	struct gn_timer step; /* makes sure of a tick after @step_end */
+	struct gn_timer step;	/* makes sure of a tick after @step_end */
+	struct gn_timer listen; /* reads the channel in virtual time while the run ends */
 };
 
 static void send_log(void *context, enum gn_log_level level, const char *text)
@@ -105,6 +106,8 @@ static void serve_faults(struct emulation *e, bool serves)
 	struct guest *g = e->o->context;
 
 	g->serves_faults = serves;
+	if (!serves && g->job.environment.has_virtual_time)
+		gn_timer_set(&e->loop, &g->listen, gn_now() + STEP);
 }
 
 /* Execute a manual action from a control client on the host. */
@@ -213,6 +216,14 @@ static void show_and_listen(struct emulation *e)
 	}
 }
 
+static void on_listen(struct gn_timer *timer)
+{
+	struct guest *g = timer->context;
+
+	on_channel(&g->channel_ready);
+	gn_timer_poll(&g->e->loop, timer, STEP, GN_ACTIVITY_RECORDS);
+}
+
 static void get_host_load(struct emulation *e, struct gn_cpu_stats *ret)
 {
 	struct guest *g = e->o->context;
@@ -231,6 +242,7 @@ static int run(struct emulation *e, struct gn_err *err)
 	struct guest *g = e->o->context;
 
 	g->e = e;
+	g->listen = (struct gn_timer){ .on_expire = on_listen, .context = g };
 	g->channel_ready = (struct gn_descriptor){ .fd = gn_channel_fd(g->channel),
 						   .on_ready = on_channel,
 						   .context = g };
