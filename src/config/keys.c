@@ -281,7 +281,7 @@ static const struct gn_key ready_keys[] = {
 	{ "command", "the program is ready when this command, run repeatedly in the node, exits with status 0",
 	  GN_TYPE_COMMAND, FIELD(gn_raw_ready, command) },
 	{ "timeout", "abort the run if the program is not ready within this time", GN_TYPE_DURATION,
-	  FIELD(gn_raw_ready, timeout), .min = GN_MSEC, .max = 3600 * GN_SEC, .value = "30s" },
+	  FIELD(gn_raw_ready, timeout), .min = GN_MSEC, .max = GN_RUN_MAX, .value = "30s" },
 };
 static const struct gn_schema ready_schema = GN_SCHEMA("ready", ready_keys, gn_raw_ready, "{port: 8080}");
 
@@ -680,7 +680,7 @@ static const struct gn_key command_ready_keys[] = {
 	{ "port", "the command is ready when a process in the node listens on this TCP or UDP port", GN_TYPE_UINT,
 	  FIELD(gn_raw_ready, port), .min = 1, .max = 65535 },
 	{ "timeout", "the command fails if it is not ready within this time", GN_TYPE_DURATION,
-	  FIELD(gn_raw_ready, timeout), .min = GN_MSEC, .max = 3600 * GN_SEC, .value = "30s" },
+	  FIELD(gn_raw_ready, timeout), .min = GN_MSEC, .max = GN_RUN_MAX, .value = "30s" },
 };
 static const struct gn_schema command_ready_schema = GN_SCHEMA("ready", command_ready_keys, gn_raw_ready, "{port: 8080}");
 

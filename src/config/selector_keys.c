@@ -21,7 +21,7 @@ static const struct gn_key selector_keys[] = {
 	{ "count", "number of nodes to choose, or all for all nodes in the state", GN_TYPE_STRING, FIELD(count), .max = 20,
 	  .value = "1", .synonyms = "n size" },
 	{ "within", "wait up to this time for enough nodes to be in the state", GN_TYPE_DURATION, FIELD(within),
-	  .min = GN_MSEC, .max = 3600 * GN_SEC, .default_note = "do not wait", .synonyms = "wait timeout", .support = &live_only },
+	  .min = GN_MSEC, .max = GN_RUN_MAX, .default_note = "do not wait", .synonyms = "wait timeout", .support = &live_only },
 	{ "triggered", "true chooses the node that has fired the entry's trigger", GN_TYPE_BOOL, FIELD(triggered), .max = 1,
 	  .value = "false", .synonyms = "trigger triggering self", .support = &live_only },
 	{ "scope", "region chooses and counts the regions that hold the nodes, instead of the nodes", GN_TYPE_CHOICE,

@@ -31,6 +31,11 @@ bool gn_activity_since(unsigned kinds, uint64_t *seen)
 	return *seen != before;
 }
 
+gn_dur gn_activity_backoff(gn_dur shortest, gn_dur waited)
+{
+	return is_counted && waited / 100 > shortest ? waited / 100 : shortest;
+}
+
 void gn_activity_await(unsigned kinds, uint64_t *seen)
 {
 	static int nothing = -1;

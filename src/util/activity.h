@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "util/time.h"
+
 /* A set of these is called "kinds". */
 enum gn_activity {
 	GN_ACTIVITY_CALLS = 1 << 0,   /* a program has made a system call */
@@ -32,6 +34,10 @@ static inline int gn_activity_timeout(unsigned kinds)
 {
 	return -1 - (int)kinds;
 }
+
+/* Return the interval of a poll that must go on without activity, and has @waited so far. In virtual time it
+ * grows from @shortest to 1 % of the wait, so that even a year takes only about 2000 polls. */
+gn_dur gn_activity_backoff(gn_dur shortest, gn_dur waited);
 
 /* Sleep until gn_activity_since() is true. */
 void gn_activity_await(unsigned kinds, uint64_t *seen);

@@ -10,7 +10,11 @@
 
 static gn_time next_timer(const struct gn_event_loop *l)
 {
-	return l->timers ? l->timers->at : GN_NEVER;
+	gn_time next = l->timers ? l->timers->at : GN_NEVER;
+
+	for (const struct gn_timer *t = l->parked; t; t = t->next)
+		next = GN_MIN(next, t->deadline);
+	return next;
 }
 
 static void set_alarm(struct gn_event_loop *l, gn_time at)
@@ -57,11 +61,18 @@ void gn_timer_set(struct gn_event_loop *l, struct gn_timer *t, gn_time at)
 	set_alarm(l, next_timer(l));
 }
 
+void gn_timer_poll_until(struct gn_event_loop *l, struct gn_timer *t, gn_dur interval, unsigned kinds,
+			 gn_time deadline)
+{
+	gn_timer_set(l, t, GN_MIN(gn_now() + interval, deadline));
+	t->interval = interval;
+	t->deadline = deadline;
+	t->kinds = kinds;
+}
+
 void gn_timer_poll(struct gn_event_loop *l, struct gn_timer *t, gn_dur interval, unsigned kinds)
 {
-	gn_timer_set(l, t, gn_now() + interval);
-	t->interval = interval;
-	t->kinds = kinds;
+	gn_timer_poll_until(l, t, interval, kinds, GN_NEVER);
 }
 
 static void park(struct gn_event_loop *l, struct gn_timer *t)
@@ -82,8 +93,10 @@ static bool resume_polls(struct gn_event_loop *l, unsigned *ret_kinds)
 		uint64_t seen = t->seen;
 
 		next = t->next;
-		if (gn_activity_since(t->kinds, &seen)) {
-			link_timer(l, t, t->at + ((gn_now() - t->at) / t->interval + 1) * t->interval);
+		if (gn_activity_since(t->kinds, &seen) || gn_now() >= t->deadline) {
+			const gn_dur skipped = (gn_now() - t->at) / t->interval * t->interval;
+
+			link_timer(l, t, GN_MIN(t->at + skipped + t->interval, t->deadline));
 			any = true;
 		} else {
 			*ret_kinds |= t->kinds;
@@ -110,7 +123,7 @@ static void on_alarm(struct gn_descriptor *alarm)
 
 	for (struct gn_timer *t; (t = find_due(l, now, last));) {
 		unlink_timer(l, t);
-		const bool is_poll = t->kinds;
+		const bool is_poll = t->kinds && now < t->deadline;
 
 		if (is_poll && !gn_activity_since(t->kinds, &t->seen))
 			park(l, t);

@@ -40,7 +40,8 @@ struct gn_timer {
 	gn_time at;
 	uint64_t serial; /* serial number, assigned when the timer is armed; 0: not armed */
 	struct gn_timer *next;
-	gn_dur interval; /* these three are for gn_timer_poll() */
+	gn_dur interval; /* these four are for gn_timer_poll() */
+	gn_time deadline;
 	unsigned kinds;
 	uint64_t seen;
 };
@@ -108,6 +109,10 @@ void gn_timer_set(struct gn_event_loop *l, struct gn_timer *t, gn_time at);
  * notes GN_ACTIVITY_RECORDS for every callback but these.
  */
 void gn_timer_poll(struct gn_event_loop *l, struct gn_timer *t, gn_dur interval, unsigned kinds);
+
+/* Like gn_timer_poll(), but @t expires at @deadline at the latest. */
+void gn_timer_poll_until(struct gn_event_loop *l, struct gn_timer *t, gn_dur interval, unsigned kinds,
+			 gn_time deadline);
 
 /* A cancel callback. Functions that wait a long time for something external call it repeatedly, so that
  * their caller can abort the wait. */

@@ -10,7 +10,8 @@
 #include "live/disks/file_systems.h"
 #include "live/node/faults/intercept/settings.h"
 
-/* The memory that the device shares with its parent, and with no other child of that parent. */
+/* The memory that the device shares with its parent, and with no other child of that parent. After a
+ * change that ends a delay, the parent calls gn_activity_note(). */
 struct gn_device_state {
 	struct gn_disk_rule rule;
 	_Atomic int exemptions;	    /* the rule applies only while this is 0 */
@@ -26,6 +27,7 @@ struct gn_device {
 	struct gn_device_state *state;
 	int file; /* the detached FUSE mount, which gn_device_mount() needs */
 	int memory, pidfd;
+	bool sleeps_with_programs; /* hold each write until a program has been active since the last one */
 };
 
 /* Create a device with the size and the file system, if any, in @d->layout. Its image is a file without a

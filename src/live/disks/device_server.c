@@ -7,7 +7,7 @@
 #include <sys/uio.h>
 
 #include "live/disks/device.h"
-#include "util/activity.h"
+#include "util/loop.h"
 #include "util/privileges.h"
 #include "util/rand.h"
 
@@ -20,7 +20,10 @@ struct server {
 	const struct gn_device *d;
 	int fuse, image;
 	struct gn_rand rand;
-	uint64_t handle; /* of the loop device that has power; each mount has a new one */
+	struct gn_event_loop loop;
+	struct gn_timer recheck;
+	uint64_t calls_seen; /* see gn_activity_since() */
+	uint64_t handle;     /* of the loop device that has power; each mount has a new one */
 	struct cached {
 		uint64_t offset, size;
 		const char *data;
@@ -108,19 +111,25 @@ static bool has_fault(const struct server *s)
 	       lockf(s->d->memory, F_TEST, 0) < 0;
 }
 
+static void await_activity(struct server *s, unsigned kinds, gn_time deadline)
+{
+	gn_timer_poll_until(&s->loop, &s->recheck, RECHECK_INTERVAL, kinds, deadline);
+	while (s->recheck.serial)
+		gn_event_loop_run_once(&s->loop, GN_NEVER);
+}
+
 /* Wait for a write of @bytes, or for a flush if that is 0. */
-static void delay(const struct server *s, uint64_t bytes)
+static void delay(struct server *s, uint64_t bytes)
 {
 	const struct gn_disk_rule *r = &s->d->state->rule;
 
 	for (const gn_time began = gn_now(); has_fault(s);) {
 		const uint64_t rate = r->write_rate_bps;
 		const gn_dur wanted = !bytes ? r->delay[GN_DISK_SYNC] : rate ? bytes * 8 * GN_SEC / rate : 0;
-		const gn_dur passed = gn_now() - began;
 
-		if (passed >= wanted)
+		if (gn_now() >= began + wanted)
 			return;
-		usleep((useconds_t)(GN_MIN(wanted - passed, RECHECK_INTERVAL) / GN_USEC));
+		await_activity(s, GN_ACTIVITY_RECORDS, began + wanted);
 	}
 }
 
@@ -146,11 +155,15 @@ static int write_blocks(struct server *s, struct cached w)
 	struct gn_device_state *state = s->d->state;
 	const uint64_t of_files = bytes_of_files(s, w);
 
+	while (s->d->sleeps_with_programs && !gn_activity_since(GN_ACTIVITY_CALLS, &s->calls_seen) &&
+	       has_fault(s))
+		await_activity(s, GN_ACTIVITY_CALLS | GN_ACTIVITY_RECORDS, GN_NEVER);
 	s->continues_sync &= !of_files;
 	if (of_files)
 		state->written_at = gn_now();
 	if (of_files && has_fault(s)) {
 		state->rule.matched[GN_DISK_WRITE]++;
+		gn_activity_note();
 		delay(s, of_files);
 		if (of_files == w.size && draws_error(s))
 			return -EIO;
@@ -259,8 +272,9 @@ _Noreturn void gn_device_serve(const struct gn_device *d, int fuse, int image, u
 	gn_rand_init(&s->rand, seed, GN_RAND_DISK, 0);
 	prctl(PR_SET_NAME, "gossipnet-disk", 0, 0, 0);
 	prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
-	if (gn_confine_process(&(struct gn_confinement){ .user = DEVICE_USER, .parent = getppid() }, NULL) ==
-	    0)
+	if (gn_event_loop_open(&s->loop, NULL) == 0 &&
+	    gn_confine_process(&(struct gn_confinement){ .user = DEVICE_USER, .parent = getppid() }, NULL) ==
+		    0)
 		while (read(fuse, &s->in, sizeof(s->in)) > 0)
 			answer(s);
 	_exit(EXIT_SUCCESS);

@@ -158,6 +158,7 @@ void gn_disk_exempt(const struct gn_disks *d, uint32_t node, bool is_exempt)
 {
 	if (gn_disk_of(d, node))
 		d->of[node].state->exemptions += is_exempt ? 1 : -1;
+	gn_activity_note();
 }
 
 void gn_disks_end_faults(const struct gn_disks *d)

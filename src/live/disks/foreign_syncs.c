@@ -3,6 +3,7 @@
 
 #include <sys/syscall.h>
 
+#include "util/activity.h"
 #include "util/proc.h"
 
 #define HOLD_TIME (200 * GN_MSEC)
@@ -19,6 +20,7 @@ int gn_sync_detector_start(struct gn_sync_detector *d, const char *dir, struct g
 	char path[GN_LOOP_PATH];
 
 	d->device.layout.size = GN_DISK_BLOCK;
+	d->device.sleeps_with_programs = true; /* or the periodic write-back would keep an idle run busy */
 	d->loop = gn_device_start(&d->device, dir, 0, err) ?: gn_device_attach(&d->device, path, err);
 	if (d->loop < 0)
 		return d->loop;
@@ -31,6 +33,7 @@ void gn_sync_detector_stop(struct gn_sync_detector *d)
 {
 	if (d->loop >= 0)
 		d->device.state->rule.is_active = false;
+	gn_activity_note();
 	gn_close_p(&d->loop);
 	gn_device_stop(&d->device);
 }

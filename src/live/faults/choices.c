@@ -34,10 +34,9 @@ int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, con
 				   &c->choices, ret, err);
 }
 
-gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
-			     gn_time now)
+gn_time gn_faults_retry_time(struct gn_live_faults *c, const struct gn_selection *s, gn_time due, gn_time now)
 {
-	const gn_time next = now + GN_CHOICE_RETRY;
+	const gn_time next = gn_faults_next_attempt(c, now, now - due, due + s->within);
 
 	return now < due + s->within && next < c->o.topology->duration ? next : GN_NEVER;
 }
@@ -64,22 +63,26 @@ void gn_faults_record_miss(struct gn_live_faults *c, const struct gn_selection *
 }
 
 int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan *command, gn_time due,
-			  const struct gn_choice **ret, struct gn_err *err)
+			  const struct gn_choice **ret, gn_time *ret_retry, struct gn_err *err)
 {
 	const struct gn_selection *s = command->selection;
 	const gn_time now = (gn_time)elapsed(c);
 	struct gn_err why;
 	const int r = gn_faults_choose(c, s, NULL, command->at, ret, &why);
 
+	*ret_retry = GN_NEVER;
 	if (r == 0) {
 		gn_store_choice(c->o.store, (int64_t)now, s, NULL, *ret, NULL);
 		return 0;
 	}
 	if (r != -ENOENT)
 		return gn_fail(err, r, "%s", why.text);
+	const gn_time retry = gn_faults_retry_time(c, s, due - c->o.start, now);
+
 	*ret = NULL;
-	if (gn_faults_retry_time(c, s, due - c->o.start, now) != GN_NEVER)
-		return -EAGAIN;
-	gn_faults_record_miss(c, s, "run", NULL, now, r, why.text);
+	if (retry == GN_NEVER)
+		gn_faults_record_miss(c, s, "run", NULL, now, r, why.text);
+	else
+		*ret_retry = c->o.start + retry;
 	return 0;
 }

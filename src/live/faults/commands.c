@@ -152,14 +152,15 @@ static int choose_and_start(struct gn_live_commands *c, uint32_t i, struct gn_er
 	const struct gn_command_plan *plan = &c->o.topology->commands[i];
 	struct command *command = &c->of[i];
 	const struct gn_choice *choice;
+	gn_time retry;
 
 	if (!command->first_due)
 		command->first_due = due_time(c, i);
-	const int r = gn_live_faults_choose(c->o.faults, plan, command->first_due, &choice, err);
+	const int r = gn_live_faults_choose(c->o.faults, plan, command->first_due, &choice, &retry, err);
 
-	set_due(c, i, r == -EAGAIN ? gn_now() + GN_CHOICE_RETRY : GN_NEVER);
-	if (r < 0)
-		return r == -EAGAIN ? 0 : r;
+	set_due(c, i, retry);
+	if (r < 0 || retry != GN_NEVER)
+		return r;
 	if (!choice) {
 		schedule_successors(c, i);
 		return 0;
@@ -193,6 +194,8 @@ int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err)
 	gn_time fault = gn_live_faults_pending(c->o.faults);
 
 	for (uint32_t i = 0; r == 0 && i < c->o.topology->n_commands; i++) {
+		if (c->of[i].first_due && c->of[i].due != GN_NEVER && due_time(c, i) > now + GN_CHOICE_RETRY)
+			set_due(c, i, now); /* its selectors are backing off */
 		if (due_time(c, i) > now || due_time(c, i) >= fault)
 			continue;
 		if (!c->o.topology->commands[i].selection || c->of[i].has_chosen) {

@@ -3,6 +3,7 @@
  * actions, postpones those that wait for a selector or a roll, and has restarts prepared ahead of their
  * time. The injector is created and freed with it. */
 #include <math.h>
+#include <string.h>
 
 #include "live/faults/clock.h"
 #include "live/faults/disk.h"
@@ -121,16 +122,42 @@ gn_time gn_live_faults_pending(const struct gn_live_faults *c)
 	return at == GN_NEVER ? GN_NEVER : c->o.start + at;
 }
 
+gn_time gn_faults_next_attempt(struct gn_live_faults *c, gn_time now, gn_dur waited, gn_time deadline)
+{
+	const gn_time soonest = now + GN_CHOICE_RETRY, latest = GN_MIN(deadline, c->o.topology->duration - 1);
+	const gn_time next = GN_MIN(now + gn_activity_backoff(GN_CHOICE_RETRY, waited), latest);
+
+	c->is_backing_off |= next > soonest;
+	return GN_MAX(next, soonest);
+}
+
+bool gn_live_faults_are_backing_off(const struct gn_live_faults *c)
+{
+	return c->is_backing_off;
+}
+
+static void hasten_retries(struct gn_live_faults *c)
+{
+	const gn_time now = (gn_time)elapsed(c);
+
+	for (size_t i = c->next; c->is_backing_off && i < c->n; i++)
+		if (c->queue[i].is_retry && c->queue[i].at > now + GN_CHOICE_RETRY)
+			gn_faults_hasten(c, i, now);
+	c->is_backing_off = false;
+}
+
 /* A restart that must wait is queued again; the supervisor enforces the stop timeout of its program.
  * @ret_t: non-NULL for a manual action, which has no planned time. */
 static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
 	if (!gn_faults_must_wait(c, q->action))
 		return (c->issuer ? gn_issuer_send : gn_faults_act)(c, q, ret_t, err);
+	const gn_time now = GN_MAX(q->at, (gn_time)elapsed(c) + lead_of(c, q->action));
 	struct queued later = *q;
 
-	later.at = c->last_retry =
-		GN_MAX(q->at, (gn_time)elapsed(c) + lead_of(c, q->action)) + GN_CHOICE_RETRY;
+	later.is_retry = true;
+	later.at = gn_faults_next_attempt(c, now, q->waited, GN_NEVER);
+	c->last_retry = GN_MAX(c->last_retry, later.at);
 	later.waited += later.at - q->at;
 	c->longest_wait = GN_MAX(c->longest_wait, q->manual ? 0 : later.waited);
 	gn_faults_enqueue(c, later);
@@ -146,6 +173,7 @@ int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 	int r = c->issuer ? gn_issuer_check(c, err) : 0;
 
 	gn_faults_advance_fired(c);
+	hasten_retries(c);
 	while (r == 0 && gn_live_faults_next(c) <= gn_now()) {
 		struct queued q = c->queue[c->next++];
 
@@ -323,10 +351,12 @@ void gn_faults_postpone(struct gn_live_faults *c, const struct queued *q, gn_dur
 {
 	const struct gn_topology *t = c->o.topology;
 	const struct gn_selection *s = q->action->selection;
-	const bool is_first = q->action->at == s->first_at;
+	const bool is_first = q->action->chooses && q->action->at == s->first_at;
 	GN_CLEANUP(gn_free_p) struct queued *moved = gn_alloc(c->n - c->next + 1, sizeof(*moved));
 	size_t n = 0, kept = --c->next; /* the slot of @q is free */
 
+	if (q->is_retry && q->action->chooses && !(q->roll && q->manual))
+		c->delay += step;
 	moved[n] = *q;
 	moved[n++].waited += step;
 	for (size_t i = c->next + 1; i < c->n; i++) {
@@ -344,6 +374,15 @@ void gn_faults_postpone(struct gn_live_faults *c, const struct queued *q, gn_dur
 		c->command_delays[i] += follows(s, t->commands[i].entry) ? step : 0;
 }
 
+void gn_faults_hasten(struct gn_live_faults *c, size_t i, gn_time now)
+{
+	const struct queued q = c->queue[i];
+
+	memmove(c->queue + c->next + 1, c->queue + c->next, (i - c->next) * sizeof(q));
+	c->next++;
+	gn_faults_postpone(c, &q, now - q.at); /* the step wraps around */
+}
+
 static int continue_roll(struct gn_live_faults *c, const struct queued *q, struct gn_err *err)
 {
 	const gn_time now = GN_MAX(q->at, (gn_time)elapsed(c) + lead_of(c, q->action));
@@ -351,8 +390,8 @@ static int continue_roll(struct gn_live_faults *c, const struct queued *q, struc
 
 	if (r <= 0)
 		return r;
-	c->delay += q->manual ? 0 : now + GN_CHOICE_RETRY - q->at;
-	gn_faults_postpone(c, q, now + GN_CHOICE_RETRY - q->at);
+	gn_faults_postpone(c, q,
+			   gn_faults_next_attempt(c, now, q->waited, gn_rolls_deadline(q->roll)) - q->at);
 	return 0;
 }
 
@@ -365,6 +404,7 @@ static int choose_or_wait(struct gn_live_faults *c, struct queued *q, struct gn_
 		return 0;
 	const int r = q->roll ? 0 : gn_faults_act_on_chosen(c, q, NULL, &why);
 
+	q->is_retry = true;
 	if (q->roll)
 		return continue_roll(c, q, err);
 	if (r != -ENOENT && r != -EINVAL)
@@ -376,7 +416,6 @@ static int choose_or_wait(struct gn_live_faults *c, struct queued *q, struct gn_
 		gn_faults_record_miss(c, s, gn_action_name(q->action->what), q->manual, q->at, r, why.text);
 		return 0;
 	}
-	c->delay += retry - q->at;
 	gn_faults_postpone(c, q, retry - q->at);
 	return 0;
 }

@@ -57,6 +57,11 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c);
  * run, a message from another machine can change that time. */
 gn_time gn_live_faults_next(const struct gn_live_faults *c);
 
+/* Return whether an entry that waits for the nodes has put off its next attempt, as it does in virtual time.
+ * gn_live_faults_due() and gn_live_commands_due() make that attempt at once, so call them after any activity.
+ */
+bool gn_live_faults_are_backing_off(const struct gn_live_faults *c);
+
 /* Return the CLOCK_MONOTONIC time of the first action that is not yet known to be in effect, or GN_NEVER. */
 gn_time gn_live_faults_pending(const struct gn_live_faults *c);
 
@@ -80,11 +85,12 @@ void gn_live_faults_follow(struct gn_live_faults *c, uint32_t command, gn_time *
  * gn_live_faults_choose() - choose the nodes for a command with selectors, and record the choice.
  * @due: when the command was first due, on CLOCK_MONOTONIC.
  * @ret: receives the choice, or NULL if no nodes match, which has then been reported.
+ * @ret_retry: receives the time at which to try again instead, or GN_NEVER.
  *
- * Return: 0, -EAGAIN if the caller should try again after GN_CHOICE_RETRY, or another negative errno.
+ * Return: 0 or a negative errno.
  */
 int gn_live_faults_choose(struct gn_live_faults *c, const struct gn_command_plan *command, gn_time due,
-			  const struct gn_choice **ret, struct gn_err *err);
+			  const struct gn_choice **ret, gn_time *ret_retry, struct gn_err *err);
 
 /* Return how long selectors that waited for a state have held back the command with the index @command. For
  * GN_NONE, return by how much they and waiting restarts have prolonged the schedule. */

@@ -352,6 +352,7 @@ int gn_faults_lose_data(struct gn_live_faults *c, const struct gn_action *a, uin
 		return 0;
 	if (gn_disk_of(c->o.support.disks, node)) {
 		gn_disk_of(c->o.support.disks, node)->state->loses = a->loses ?: GN_LOSE_WRITES;
+		gn_activity_note();
 		gn_faults_examine_spared(c, a, node, GN_GAP_FILE_OFF_DISK);
 	} else if (!a->loses) {
 		gn_store_damage(c->o.store, elapsed(c), node, GN_DAMAGE_ALL_KEPT, "", 0);

@@ -16,6 +16,7 @@ struct queued {
 	bool is_announced;    /* the agents know that this action is coming */
 	const char *manual;   /* the text of a manual entry, or NULL */
 	gn_dur waited;	      /* how long the action has waited for a state, or for a program to exit */
+	bool is_retry;	      /* @at is from gn_faults_next_attempt() */
 	struct gn_roll *roll; /* for the stand-in of a roll that has begun */
 	/* For the stand-in of an entry with a trigger. */
 	bool is_armed, has_fired;
@@ -58,6 +59,7 @@ struct gn_live_faults {
 		n_awaited;	 /* the triggers that wait, and those of them that `until: done` waits for */
 	gn_time triggers_end;	 /* of the entries that have waited for a trigger */
 	gn_time last_action;	 /* when a fault last began or ended */
+	bool is_backing_off;	 /* see gn_live_faults_are_backing_off() */
 	gn_time last_retry;	 /* when the last restart that had to wait is due again */
 	gn_dur longest_wait;	 /* of a scheduled restart for a program that was leaving */
 	struct gn_shape *shapes; /* current settings per direction; NULL until the first change */
@@ -156,8 +158,15 @@ int gn_faults_act_on_chosen(struct gn_live_faults *c, struct queued *q, struct g
 void gn_faults_enqueue(struct gn_live_faults *c, struct queued q);
 
 /* Queue the stand-in @q, which has just left the queue, again @step later, and with it the entries that
- * follow it in sequence. A @step that has wrapped around takes back a part of an earlier one. */
+ * follow it in sequence. */
 void gn_faults_postpone(struct gn_live_faults *c, const struct queued *q, gn_dur step);
+
+/* Take back the postponement of the queue's entry @i as far as @now. */
+void gn_faults_hasten(struct gn_live_faults *c, size_t i, gn_time now);
+
+/* Return when to check again on an entry that has @waited for the nodes until @now. Without their activity,
+ * nothing changes for the entry before @deadline. */
+gn_time gn_faults_next_attempt(struct gn_live_faults *c, gn_time now, gn_dur waited, gn_time deadline);
 
 /* Handle the stand-in @q, which is due and whose trigger has not fired before: arm the trigger, or end the
  * wait. Return: whether the entry is to be executed now. */
@@ -231,7 +240,7 @@ int gn_faults_choose(struct gn_live_faults *c, const struct gn_selection *s, con
 
 /* Return when to try again to choose for an entry that was first due at @due and has failed at @now, or
  * GN_NEVER to give up. */
-gn_time gn_faults_retry_time(const struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
+gn_time gn_faults_retry_time(struct gn_live_faults *c, const struct gn_selection *s, gn_time due,
 			     gn_time now);
 
 /* Record and report that an entry with selectors was not executed at @t. @what is its verb.
@@ -266,6 +275,9 @@ int gn_rolls_begin(struct gn_live_faults *c, struct queued *q, struct gn_err *er
 
 /* Advance @roll as of the time @at. Return: 1 if it goes on, 0 if it is over, or a negative errno. */
 int gn_rolls_advance(struct gn_live_faults *c, struct gn_roll *roll, gn_time at, struct gn_err *err);
+
+/* Return when @roll must be advanced even if its nodes do nothing, or GN_NEVER. */
+gn_time gn_rolls_deadline(const struct gn_roll *roll);
 
 /* Return the result of the manual roll that began at @t: 0, -EINPROGRESS, or another error. */
 int gn_rolls_result(const struct gn_live_faults *c, gn_time t, struct gn_acted *ret, struct gn_err *err);

@@ -24,8 +24,10 @@ struct gn_roll {
 	struct gn_action *first, *step, *end; /* step[0] stops the current node, and step[1] starts it */
 	bool is_superseded;
 	enum { PHASE_DUE, PHASE_STOPPING, PHASE_STARTING, PHASE_OVER } phase;
-	gn_time unblocked, unready; /* when that was last true of the current node */
-	int64_t step_began;	    /* when the current node was asked to stop */
+	gn_time advanced;
+	gn_time settles;    /* GN_NEVER unless the current node is ready */
+	gn_time gives_up;   /* GN_NEVER unless it is blocked */
+	int64_t step_began; /* when the current node was asked to stop */
 	struct gn_err failure;
 };
 
@@ -164,14 +166,15 @@ static int execute(struct gn_live_faults *c, struct gn_roll *roll, gn_time at, s
 
 	if (roll->phase++ == PHASE_DUE)
 		roll->step_began = elapsed(c);
-	roll->unblocked = roll->unready = at;
+	roll->settles = roll->gives_up = GN_NEVER;
 	return (c->issuer ? gn_issuer_send : gn_faults_act)(c, &q, NULL, err) ?: 1;
 }
 
 static int wait_while_blocked(struct gn_live_faults *c, struct gn_roll *roll, gn_time at)
 {
-	roll->unready = at;
-	return at < roll->unblocked + BLOCKED_TIMEOUT
+	roll->settles = GN_NEVER;
+	roll->gives_up = GN_MIN(roll->gives_up, at + BLOCKED_TIMEOUT);
+	return at < roll->gives_up
 		       ? 1
 		       : stop(c, roll, "another fault or a dependency has held it up for 60 s", true);
 }
@@ -197,10 +200,10 @@ static int await_ready(struct gn_live_faults *c, struct gn_roll *roll, gn_time a
 		gn_fail(&why, 0, "%.*s", (int)sizeof(counters->setback), counters->setback);
 		return stop(c, roll, why.text, true);
 	}
-	roll->unblocked = at;
-	if (!(progress & GN_PROGRAM_READY))
-		roll->unready = at;
-	else if (at >= roll->unready + roll->step->value)
+	roll->gives_up = GN_NEVER;
+	roll->settles =
+		progress & GN_PROGRAM_READY ? GN_MIN(roll->settles, at + roll->step->value) : GN_NEVER;
+	if (at >= roll->settles)
 		roll->phase = (roll->step += 2) == roll->end ? PHASE_OVER : PHASE_DUE;
 	return roll->phase != PHASE_OVER;
 }
@@ -216,6 +219,7 @@ static const struct gn_action *find_crashed(const struct gn_live_faults *c, cons
 
 int gn_rolls_advance(struct gn_live_faults *c, struct gn_roll *roll, gn_time at, struct gn_err *err)
 {
+	roll->advanced = at;
 	if (c->issuer && gn_issuer_changes_nodes(c))
 		return 1;
 	if (roll->phase == PHASE_STOPPING)
@@ -235,6 +239,11 @@ int gn_rolls_advance(struct gn_live_faults *c, struct gn_roll *roll, gn_time at,
 		return await_ready(c, roll, at);
 	label(c, roll->step);
 	return execute(c, roll, at, err);
+}
+
+gn_time gn_rolls_deadline(const struct gn_roll *roll)
+{
+	return GN_MIN(roll->settles, roll->gives_up);
 }
 
 /* ---- beginning and result ---- */
@@ -292,7 +301,8 @@ int gn_rolls_begin(struct gn_live_faults *c, struct queued *q, struct gn_err *er
 				     .first = steps.actions,
 				     .step = steps.actions,
 				     .end = steps.actions + steps.n,
-				     .unblocked = q->at };
+				     .settles = GN_NEVER,
+				     .gives_up = GN_NEVER };
 	for (struct gn_roll *earlier = c->rolls; earlier; earlier = earlier->previous)
 		earlier->is_superseded |= earlier->phase != PHASE_OVER && share_nodes(earlier, q->roll);
 	c->rolls = q->roll;
@@ -310,6 +320,6 @@ int gn_rolls_result(const struct gn_live_faults *c, gn_time t, struct gn_acted *
 		return gn_fail(err, -ENOENT, "no roll began at that time");
 	if (roll->phase != PHASE_OVER)
 		return gn_fail(err, -EINPROGRESS, "the roll has not finished yet");
-	ret->t = (int64_t)roll->unblocked;
+	ret->t = (int64_t)roll->advanced;
 	return *roll->failure.text ? gn_fail(err, -ECHILD, "%s", roll->failure.text) : 0;
 }

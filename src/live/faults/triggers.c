@@ -6,7 +6,6 @@
  */
 #include "live/node/triggers.h"
 
-#include <string.h>
 #include <sys/eventfd.h>
 
 #include "live/faults/injector.h"
@@ -91,9 +90,7 @@ void gn_faults_advance_fired(struct gn_live_faults *c)
 
 		if (!q.is_armed || q.at <= now || !gn_trigger_has_fired(trigger_of(&q)))
 			continue;
-		memmove(c->queue + c->next + 1, c->queue + c->next, (i - c->next) * sizeof(q));
-		c->next++;
-		gn_faults_postpone(c, &q, now - q.at);
+		gn_faults_hasten(c, i, now);
 		i = c->next;
 	}
 }

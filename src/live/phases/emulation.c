@@ -44,6 +44,23 @@ bool gn_emulation_wait(void *context)
 	return may_keep_waiting(e);
 }
 
+void gn_emulation_await_activity(struct emulation *e, gn_dur interval, gn_time deadline)
+{
+	if (!e->recheck.serial || e->recheck.interval != interval)
+		gn_timer_poll(&e->loop, &e->recheck, interval, GN_ACTIVITY_RECORDS);
+	gn_event_loop_run_once(&e->loop, deadline);
+}
+
+bool gn_emulation_wait_for_exits(void *context)
+{
+	struct emulation *e = context;
+	const gn_dur waited = gn_now() - (e->interrupted ?: e->ended ?: e->began);
+
+	gn_emulation_await_activity(e, GN_WAIT_INTERVAL,
+				    gn_now() + gn_activity_backoff(GN_WAIT_INTERVAL, waited));
+	return may_keep_waiting(e);
+}
+
 /* Wait without handling any other event. */
 bool gn_emulation_wait_for_signal(void *context)
 {
@@ -109,9 +126,12 @@ static int faults(struct emulation *e, struct gn_err *err)
 		      is_urgent ? GN_ACTIVITY_ALWAYS : GN_ACTIVITY_RECORDS);
 	while (r == 0 && !e->interrupted && e->tick.serial && gn_now() < GN_MIN(end, e->runs_until)) {
 		const gn_time command = e->commands ? gn_live_commands_next(e->commands) : GN_NEVER;
+		const gn_time next = GN_MIN(end, GN_MIN(gn_live_faults_next(e->faults), command));
 
-		gn_event_loop_run_once(&e->loop,
-				       GN_MIN(end, GN_MIN(gn_live_faults_next(e->faults), command)));
+		if (gn_live_faults_are_backing_off(e->faults))
+			gn_emulation_await_activity(e, GN_CHOICE_RETRY, next);
+		else
+			gn_event_loop_run_once(&e->loop, next);
 		r = gn_live_faults_due(e->faults, err);
 		gn_live_states_follow_processes(e->collector.states);
 		GN_FEATURES_DO(e->o->features, after_faults);
@@ -285,7 +305,7 @@ static void tear_down(struct emulation *e)
 	gn_dependencies_free(e->dependencies);
 	if (!e->ended) { /* the start has failed, and the nodes' files may explain why */
 		GN_FEATURES_DO(e->o->features, stop);
-		gn_nodes_stop(&e->nodes, &e->cancel);
+		gn_nodes_stop(&e->nodes, &(struct gn_cancel_check){ gn_emulation_wait_for_exits, e });
 		GN_FEATURES_DO(e->o->features, save);
 	}
 	gn_priority_set(0, GN_PRIORITY_NORMAL);

@@ -162,7 +162,7 @@ struct emulation {
 	struct gn_signals signals;
 	struct gn_event_loop loop;
 	struct gn_descriptor signalled, messages;
-	struct gn_timer tick;
+	struct gn_timer tick, recheck;
 	int hosts;		/* descriptor of the generated /etc/hosts */
 	struct gn_measure lost; /* the nodes whose process died unexpectedly or had to be killed */
 	gn_time interrupted;	/* when the run was interrupted; 0 until then */
@@ -194,9 +194,10 @@ int gn_emulation_exit_status(const struct gn_emulation_options *o, const struct 
 /* Have the event loop call the handler of @d when its descriptor is readable. */
 int gn_emulation_watch(struct emulation *e, struct gn_descriptor *d, struct gn_err *err);
 
-/* Cancel callbacks for the struct emulation @e. The first runs the event loop, and the second only handles
- * signals. */
+/* Cancel callbacks for the struct emulation @e. The first runs the event loop, the second does so for a
+ * wait that can be long, and the third only handles signals. */
 bool gn_emulation_wait(void *e);
+bool gn_emulation_wait_for_exits(void *e);
 bool gn_emulation_wait_for_signal(void *e);
 
 /* ---- access to the nodes of the struct emulation @e, as in struct gn_control_network ---- */
@@ -280,6 +281,10 @@ int gn_emulation_begin(struct emulation *e, struct gn_err *err);
 /* The part of gn_emulation_begin() that an agent needs, which has a @reporter instead of a @collector. */
 int gn_emulation_begin_faults(struct emulation *e, struct gn_collector *collector,
 			      struct gn_reporter *reporter, struct gn_err *err);
+
+/* Run the event loop once, until @deadline at the latest. Return within @interval after any process of
+ * gossipnet has recorded something; in real time, that is assumed to happen all the time. */
+void gn_emulation_await_activity(struct emulation *e, gn_dur interval, gn_time deadline);
 
 /* Execute the schedule, and call @tick periodically until it returns 1 because the run is over, or an error.
  */

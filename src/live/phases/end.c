@@ -301,7 +301,8 @@ uint32_t gn_emulation_stop_nodes(struct emulation *e)
 {
 	GN_FEATURES_DO(e->o->features, stop);
 	e->grace_period = ENDED_BY;
-	const uint32_t frozen = gn_nodes_stop(&e->nodes, &e->cancel);
+	const uint32_t frozen =
+		gn_nodes_stop(&e->nodes, &(struct gn_cancel_check){ gn_emulation_wait_for_exits, e });
 	struct gn_err why;
 
 	if (gn_live_faults_end_nodes(e->faults, &why) < 0)

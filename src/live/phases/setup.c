@@ -144,9 +144,9 @@ static int wait_until_ready(struct emulation *e, struct gn_err *err)
 	int r = 0;
 
 	while (r == 0 && e->nodes.ready < e->nodes.total) {
-		gn_event_loop_run_once(&e->loop, gn_now() + GN_TICK);
+		gn_emulation_await_activity(e, GN_TICK, e->o->role->ready_deadline(e, began));
 		r = gn_emulation_poll_starting(e, err);
-		if (r == 0 && gn_now() > e->o->role->ready_deadline(e, began))
+		if (r == 0 && gn_now() >= e->o->role->ready_deadline(e, began))
 			return gn_fail(err, -ETIMEDOUT, "only %u of %u nodes became ready within %d s",
 				       e->nodes.ready, e->nodes.total, READY_TIMEOUT_S);
 	}

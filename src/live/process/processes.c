@@ -751,14 +751,14 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_cancel_check *cancel)
 			last_end = gn_now();
 		if (!n->alive && !n->standbys)
 			break;
+		if (killed == GN_NONE && gn_now() >= last_end + stop_deadline(n)) {
+			killed = first_alive(n);
+			signal_all(n, SIGKILL);
+		}
 		poll(NULL, 0, 2); /* batch the exits, because each waitpid() scans all children */
 		if (!gn_keep_waiting(cancel)) {
 			signal_all(n, SIGKILL);
 			break;
-		}
-		if (killed == GN_NONE && gn_now() >= last_end + stop_deadline(n)) {
-			killed = first_alive(n);
-			signal_all(n, SIGKILL);
 		}
 	}
 	n->group = 0;

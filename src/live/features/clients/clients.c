@@ -408,7 +408,7 @@ static void await_end(struct gn_feature *f, bool has_failed)
 	struct emulation *e = f->e;
 
 	while (!has_failed && !e->interrupted && c->running) {
-		gn_event_loop_run_once(&e->loop, gn_now() + GN_WAIT_INTERVAL);
+		gn_emulation_await_activity(e, GN_WAIT_INTERVAL, gn_now() + SILENCE_MAX);
 		collect(c, gn_now() + GN_TICK);
 		has_failed = e->o->role->drain && !e->o->role->drain(e);
 		if (e->interrupted)

@@ -107,15 +107,19 @@ static void kill_attempt(struct gn_command_job *j, enum gn_job_kill_reason why)
 static void on_probe(struct gn_timer *timer)
 {
 	struct gn_command_job *j = timer->context;
+	const gn_time deadline = j->report.began + j->plan->ready.timeout;
 
 	if (is_ready(j)) {
 		j->report.type = GN_REPORT_READY;
 		j->report.ready = gn_now();
 		gn_command_report_send(j->o->socket, &j->report);
-	} else if (j->plan->ready.timeout && gn_now() > j->report.began + j->plan->ready.timeout) {
-		kill_attempt(j, GN_KILL_NOT_READY);
-	} else {
+	} else if (!j->plan->ready.timeout) {
 		gn_timer_set(j->loop, timer, gn_now() + PROBE_INTERVAL);
+	} else if (gn_now() < deadline) {
+		gn_timer_poll_until(j->loop, timer, PROBE_INTERVAL, GN_ACTIVITY_CALLS | GN_ACTIVITY_RECORDS,
+				    deadline);
+	} else {
+		kill_attempt(j, GN_KILL_NOT_READY);
 	}
 }
 
@@ -129,7 +133,9 @@ static struct gn_err describe_mismatch(const struct gn_command_job *j)
 	struct gn_err why = { "" };
 	char text[GN_UNIT_TEXT];
 	const bool is_unready = c->ready.timeout && !j->report.ready && !shows_ready(j);
-	const char *how = j->killed ? "did not become ready in time" : "exited before it became ready";
+	const char *how = j->killed == GN_KILL_RUN_ENDED ? "was not ready when the run ended"
+			  : j->killed			 ? "did not become ready in time"
+							 : "exited before it became ready";
 
 	if (is_unready && c->ready.port)
 		gn_fail(&why, 0, "the command %s: nothing listens on port %u", how, c->ready.port);
@@ -165,6 +171,14 @@ static void finish(struct gn_command_job *j, enum gn_command_outcome outcome, co
 	gn_command_report_send(j->o->socket, &j->report);
 }
 
+/* The attempts become frequent again before the deadline, so that a late success still counts. */
+static gn_dur retry_delay(const struct gn_command_job *j)
+{
+	const gn_dur waited = gn_now() - j->report.began;
+
+	return GN_MIN(gn_activity_backoff(RETRY_DELAY, waited), (j->plan->within - waited) / 2);
+}
+
 static void evaluate(struct gn_command_job *j)
 {
 	const struct gn_err why = describe_mismatch(j);
@@ -178,7 +192,7 @@ static void evaluate(struct gn_command_job *j)
 	else if (j->killed == GN_KILL_POWER_OFF && !j->plan->background)
 		finish(j, GN_COMMAND_ERROR, "the node lost power before the command finished");
 	else if (*why.text && gn_now() + 2 * RETRY_DELAY < j->report.began + j->plan->within)
-		gn_timer_set(j->loop, &j->retry, gn_now() + RETRY_DELAY);
+		gn_timer_set(j->loop, &j->retry, gn_now() + retry_delay(j));
 	else
 		finish(j, *why.text ? GN_COMMAND_FAILED : GN_COMMAND_PASSED, why.text);
 }

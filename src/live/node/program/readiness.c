@@ -12,7 +12,11 @@ static gn_dur probe_interval(const struct gn_supervisor *s)
 {
 	if (!s->prober || !s->common->setting.environment.computes_instantly)
 		return PROBE_INTERVAL;
-	return GN_MIN(GN_MAX((gn_now() - s->started_at) / 2, PROBE_INTERVAL), 2 * GN_SEC);
+	const gn_dur waited = gn_now() - s->started_at, timeout = s->program->ready.timeout;
+	/* A program that becomes ready just before its timeout must not be missed. */
+	const gn_dur margin = waited < timeout ? GN_MIN(waited, timeout - waited) : waited;
+
+	return GN_MIN(GN_MAX(margin / 2, PROBE_INTERVAL), gn_activity_backoff(2 * GN_SEC, waited));
 }
 
 static void on_probe(struct gn_timer *timer)

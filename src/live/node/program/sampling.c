@@ -45,7 +45,7 @@ static void on_sample(struct gn_timer *timer)
 		gn_supervisor_count_packets(s);
 	}
 	gn_timer_poll(&s->loop, timer, SAMPLE_INTERVAL,
-		      s->begun.events ? GN_ACTIVITY_ALWAYS : GN_ACTIVITY_PACKETS);
+		      s->begun.events ? GN_ACTIVITY_RECORDS : GN_ACTIVITY_PACKETS);
 }
 
 void gn_supervisor_start_sampling(struct gn_supervisor *s)

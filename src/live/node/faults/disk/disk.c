@@ -353,7 +353,7 @@ static void on_timer(struct gn_timer *timer)
 	if (q->due <= now && q->rate_bps && !q->error && q->call.type->kind == GN_CALL_COPY)
 		queue_growth(q, now);
 	if (q->due > now)
-		gn_timer_set(q->listener->loop, timer, GN_MIN(q->due, now + RECHECK_INTERVAL));
+		gn_timer_poll_until(q->listener->loop, timer, RECHECK_INTERVAL, GN_ACTIVITY_RECORDS, q->due);
 	else
 		answer(q);
 }
