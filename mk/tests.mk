@@ -108,6 +108,8 @@ FUZZ_OBJ := $(patsubst %.c,build/fuzz/%.o,src/store/capture/packet_text.c src/st
 	$(filter $(patsubst %,src/%/%,util proto plugin config workload link topo import history),$(SRC)))
 FUZZ_CC = clang $(LANGUAGE_FLAGS) -O1 $(CFLAGS) -fno-sanitize-recover=all -fsanitize=address,undefined
 fuzz: $(FUZZERS:%=fuzz-%)
+# Only this fuzzer has the stubs of the cache that these files need.
+fuzz-erofs: $(patsubst %,build/fuzz/src/image/%.o,erofs packed stack tar)
 build/fuzz/%.o: %.c Makefile | deps-fuzz
 	$(call say,CC,$@)
 	$(Q)mkdir -p $(@D)

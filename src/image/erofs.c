@@ -62,7 +62,9 @@ int gn_erofs_add_xattr(struct gn_arena *arena, struct gn_erofs_file *f, const ch
 
 	if (n > UINT8_MAX || size > UINT16_MAX || end > XATTRS_MAX)
 		return -E2BIG;
-	f->xattrs = memcpy(gn_arena_alloc(arena, end), f->xattrs ?: "", f->xattrs_size);
+	if (end > f->xattrs_cap)
+		f->xattrs = memcpy(gn_arena_alloc(arena, f->xattrs_cap = 2 * end), f->xattrs ?: "",
+				   f->xattrs_size);
 	f->xattrs_size = end;
 	memcpy(mempcpy(mempcpy(f->xattrs + at, head, sizeof(head)), rest, n), size ? value : "", size);
 	return 0;

@@ -30,7 +30,7 @@ struct gn_erofs_file {
 
 	/* The remaining fields are private. */
 	char *xattrs;
-	size_t xattrs_size;
+	size_t xattrs_size, xattrs_cap;
 	uint32_t links;
 	uint64_t nid;
 };

@@ -89,7 +89,7 @@ static void hide(struct gn_packed *p, struct gn_erofs_file *dir, const char *nam
 		const bool matches =
 			(!name || !strcmp(e->name, name)) && strcmp(e->name, ".") && strcmp(e->name, "..");
 
-		if (matches && e->layer == p->layer)
+		if (matches && e->layer == p->layer && S_ISDIR(e->file->mode))
 			hide(p, e->file, NULL);
 		if (!matches || e->layer == p->layer)
 			dir->entries[kept++] = *e;
@@ -114,7 +114,7 @@ static struct gn_erofs_file *add(struct gn_packed *p, struct gn_erofs_file *dir,
 	f->uid = (uint64_t)e->uid < UINT32_MAX ? (uint32_t)e->uid : NOBODY;
 	f->gid = (uint64_t)e->gid < UINT32_MAX ? (uint32_t)e->gid : NOBODY;
 	f->mtime = e->mtime;
-	f->xattrs_size = 0;
+	f->xattrs_size = f->xattrs_cap = 0;
 	f->target = S_ISLNK(e->mode) ? gn_arena_format(&p->arena, "%s", e->symlink ?: "") : NULL;
 	f->size = f->target ? strlen(f->target) : S_ISREG(e->mode) ? e->size : 0;
 	f->block = f->size ? gn_erofs_next_block(p->fd) : (uint32_t)e->device;
@@ -160,6 +160,10 @@ static int add_entry(struct gn_packed *p, struct gn_tar *tar, const struct gn_ta
 	}
 	if (e->hard_link)
 		return add_hard_link(p, dir, name, e->hard_link);
+	if (!(e->mode & S_IFMT) || (S_ISLNK(e->mode) && !*(e->symlink ?: "")))
+		return -ENOENT; /* a hard or symbolic link without a target */
+	if (S_ISLNK(e->mode) && strlen(e->symlink) >= PATH_MAX)
+		return -ENAMETOOLONG;
 	struct gn_erofs_file *f = add(p, dir, name, e);
 
 	if (f->size && f->size / GN_EROFS_BLOCK + f->block > INT32_MAX) /* only a sparse file gets this far */

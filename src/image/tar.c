@@ -209,6 +209,8 @@ int gn_tar_extract(struct gn_tar *t, int fd, struct gn_err *err)
 	int r;
 
 	while ((r = lib.archive_read_data_block(t->parser, &block, &n, &offset)) == ARCHIVE_OK) {
+		if (offset < 0 || offset > size)
+			return gn_fail(err, -EBADMSG, "not a valid tar archive (data outside a sparse file)");
 		if ((offset != end && lseek(fd, start + offset, SEEK_SET) < 0) || gn_write_all(fd, block, n))
 			return gn_fail(err, -errno, "cannot write to the cache: %m");
 		end = offset + (la_int64_t)n;
