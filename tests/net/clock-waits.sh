@@ -28,4 +28,14 @@ for faults in clock preload; do
 	completed "corners with faults: $faults" $?
 done
 compare_corners live clock preload
+
+timers_topology ./static 'faults: clock' >tracer.yaml
+timers_topology ./dynamic 'faults: preload' >library.yaml
+timers_topology static "image: 'docker-archive:$work/app.tar', faults: clock" >one-id.yaml
+for way in {tracer,library}" gn" {library,one-id}" as_user 0 gossipnet"; do
+	read -r name command <<<"$way"
+	$command run "$name.yaml" --no-report -q -o "timers-$name-${command%% *}" >log 2>&1
+	completed "timers, $name, $command" $?
+	compare_timers "${name/one-id/tracer}" "timers-$name-${command%% *}" 250
+done
 finish

@@ -5,6 +5,8 @@
  * deadlines MS [NAME...]
  *     Print "ready", and at SIGUSR2 begin these waits of MS ms, or all if none is named. Print the name of
  *     each, its result, and its length in true ms.
+ * deadlines read FD
+ *     Wait for an inherited timerfd.
  * deadlines wake
  *     Pass a token between two threads, and print each second whether it still moves.
  *
@@ -26,6 +28,7 @@
 #include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
+#include <sys/wait.h>
 #include <threads.h>
 #include <unistd.h>
 
@@ -117,6 +120,35 @@ static int expirations(int fd, uint64_t n, bool polls)
 	return r ?: ETIMEDOUT;
 }
 
+/* Wait for a timerfd that has had several descriptors, in the way that @how names. */
+static int share_timerfd(const char *how, struct timespec t)
+{
+	const int fd = timerfd_create(CLOCK_REALTIME, 0), copy = dup2(fd, 99);
+	const int flags = TFD_TIMER_ABSTIME | (strcmp(how, "cancel") ? 0 : TFD_TIMER_CANCEL_ON_SET);
+	const struct itimerspec setting = { .it_value = t };
+
+	if (strcmp(how, "exit"))
+		timerfd_settime(fd, flags, &setting, NULL);
+	else if (!fork())
+		_exit(timerfd_settime(fd, flags, &setting, NULL));
+	if (!strcmp(how, "twice"))
+		timerfd_settime(copy, flags, &setting, NULL);
+	if (!strcmp(how, "exec"))
+		execl("/proc/self/exe", "deadlines", "read", "99", NULL);
+	if (!strcmp(how, "dup") || !strcmp(how, "reuse"))
+		close(fd);
+	if (!strcmp(how, "reuse"))
+		new_timerfd(CLOCK_REALTIME, flags, t, setting.it_interval);
+	if (strncmp(how, "fork", strlen("fork")))
+		return expirations(copy, 1, false);
+	if (!fork())
+		_exit(expirations(fd, 1, false));
+	close(copy);
+	if (!strcmp(how, "fork-close"))
+		close(fd);
+	return code(wait(NULL)) ?: ETIMEDOUT;
+}
+
 enum way { HANDLES, ACCEPTS, DELETES };
 
 static int posix_timer(const struct timespec *t, enum way way, const struct timespec *timeout)
@@ -194,6 +226,8 @@ static int wait_once(const char *name)
 	     code(epoll_wait(epoll_create1(0), &(struct epoll_event){ 0 }, 1, (int)ms)) ?: ETIMEDOUT);
 	WAIT("relative-timerfd", expirations(new_timerfd(CLOCK_REALTIME, 0, length, once), 1, true));
 	/* These run only if they are named. */
+	if (!strncmp(name, "shared-", strlen("shared-")))
+		return share_timerfd(name + strlen("shared-"), t);
 	WAIT("polled-cancel", expirations(new_timerfd(CLOCK_REALTIME, cancels, t, once), 1, true));
 	WAIT("timer-with-timeout", posix_timer(&t, ACCEPTS, &length));
 	WAIT("deleted-timer", posix_timer(&t, DELETES, &length));
@@ -277,6 +311,12 @@ int main(int argc, char **argv)
 		  NULL); /* a disk fault then guards it */
 	if (!strcmp(argv[1], "wake"))
 		return pass_token();
+	if (!strcmp(argv[1], "read")) {
+		const long begin = true_ms();
+		const int r = expirations(atoi(argv[2]), 1, false);
+
+		return printf("read %s %ld\n", strerrorname_np(r), true_ms() - begin) < 0;
+	}
 	sigemptyset(&start);
 	sigaddset(&start, SIGUSR2);
 	sigprocmask(SIG_BLOCK, &start, &none);

@@ -19,20 +19,26 @@ resumed        3000 any at: 700ms, pause: NODE, for: 100ms; at: 1100ms, clock: -
 paused         3000 any at: 860ms, pause: NODE, for: 60ms; at: 900ms, clock: -1s
 guarded        3000 yes at: 100ms, disk: slow, sync_delay: 1ms; at: 700ms, clock: -2s; at: 900ms, clock: +1s'
 
+# schedule_of NODE ENTRIES
+schedule_of() {
+	local entry
+	echo "  - {at: 400ms, signal: USR2, node: $1}"
+	while read -rd ';' entry; do
+		[[ $entry = *NODE* ]] || entry+=", node: NODE"
+		echo "  - {${entry/NODE/$1}}"
+	done <<<"${2:+$2;}"
+}
+
 # waits_topology KEYS: print a topology with a node for each row. KEYS include the command.
 waits_topology() {
-	local node entries entry
+	local node entries
 	printf '%s\n' 'duration: 4500ms' 'network: {delay: 1ms}' nodes:
 	while read -r node _; do
 		echo "  - {name: $node, $1, ready: {output: ready, timeout: 20s}, expect: exit 0}"
 	done <<<"$table"
 	echo schedule:
 	while read -r node _ _ entries; do
-		echo "  - {at: 400ms, signal: USR2, node: $node}"
-		while read -rd ';' entry; do
-			[[ $entry = *NODE* ]] || entry+=", node: NODE"
-			echo "  - {${entry/NODE/$node}}"
-		done <<<"${entries:+$entries;}"
+		schedule_of "$node" "$entries"
 	done <<<"$table"
 }
 
@@ -88,10 +94,60 @@ lines_of() { xargs <"$1/nodes/$2/output"; }
 compare_corners() {
 	same "$1: a wait that the tracer misses is a gap, and no other" "$(missed_waits "$2")" \
 		'polled-cancel renumbered-timerfd replaced-timerfd timer-with-timeout'
+	same "$1: likewise for the library" "$(missed_waits "$3")" renumbered-timerfd
 	has "$1: the library cancels a timerfd that is polled" "$(lines_of "$3" polled-cancel)" ECANCELED
 	has "$1: but not its successor" "$(lines_of "$3" replaced-timerfd)" ETIMEDOUT
 	has "$1: the tracer loses no wake-up" "$(lines_of "$2" wake)" '^(passing ?){2,}$'
 	has "$1: nor does the library" "$(lines_of "$3" wake)" '^(passing ?){2,}$'
+}
+
+# Timers that are shared or paused. The columns are the node; its wait of 2000 ms; the length on Linux; the
+# mechanisms that record a gap instead; and the entries of the schedule.
+back='at: 900ms, clock: -1s' pause='at: 700ms, pause: NODE, for'
+timers="dup shared-dup        3000 tracer,library $back
+reuse       shared-reuse      3000 tracer,library $back
+fork-close  shared-fork-close 3000 tracer,library $back
+exit        shared-exit       3000 tracer,library $back
+cancel      shared-cancel      500 tracer,library $back
+exec        shared-exec       3000 library        $back
+fork        shared-fork       3000 -              $back
+twice       shared-twice      3000 -              $back
+before      shared-dup        2000 -              at: 100ms, clock: -1s
+fd-expires  timerfd           3000 library        $pause: 2s; $back
+expires     timer             3000 library        $pause: 2s; $back
+unseen      timer              900 library        $pause: 600ms; at: 900ms, clock: +1h, for: 200ms
+fd-later    timerfd           3000 -              $pause: 500ms; $back
+later       timer             3000 -              $pause: 500ms; $back
+forward     timer             2300 -              $pause: 2s; at: 900ms, clock: +1h
+undone      timer             2300 -              $pause: 2s; $back, for: 200ms
+overtaken   timerfd           3000 -              $back; at: 900ms, pause: NODE, for: 1800ms
+closed      closed-timerfd    2300 -              $pause: 2s; $back
+no-timer    sem               3000 -              $pause: 2s; $back"
+
+# timers_topology PROGRAM KEYS
+timers_topology() {
+	local node wait entries
+	printf '%s\n' 'duration: 4500ms' 'network: {delay: 1ms}' nodes:
+	while read -r node wait _; do
+		echo "  - {name: $node, command: [$1, 2000, $wait], $2, expect: exit 0,"
+		echo "     ready: {output: ready, timeout: 20s}}"
+	done <<<"$timers"
+	echo schedule:
+	while read -r node _ _ _ entries; do
+		schedule_of "$node" "$entries"
+	done <<<"$timers"
+}
+
+# compare_timers MECHANISM RESULT TOLERANCE_MS
+compare_timers() {
+	local node wanted gaps length
+	same "$2: the timers that are gaps" "$(missed_waits "$2")" \
+		"$(awk -v way="$1" '$4 ~ way { print $1 }' <<<"$timers" | sort | xargs)"
+	while read -r node _ wanted gaps _; do
+		[[ $gaps = *$1* ]] && continue
+		read -r _ _ _ length _ <<<"$(lines_of "$2" "$node")"
+		timing within "$2, $node: the length, ms" "${length:-0}" $((wanted - $3)) $((wanted + $3))
+	done <<<"$timers"
 }
 
 missed_waits() {

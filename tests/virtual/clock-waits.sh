@@ -19,4 +19,12 @@ for faults in clock preload; do
 	same "corners with faults: $faults: exit status" $? 0
 done
 compare_corners "virtual time" clock preload
+
+timers_topology ./static 'faults: clock' >tracer.yaml
+timers_topology ./dynamic 'faults: preload' >library.yaml
+for name in tracer library; do
+	virtual timers-$name $name.yaml
+	same "timers, $name: exit status" $? 0
+	compare_timers $name timers-$name 10
+done
 finish

@@ -21,6 +21,10 @@ struct gn_node_clock {
 	size_t n, cap;
 	gn_time changed; /* time of the last change of the clock */
 	bool has_drifted, has_stepped;
+	/* During a pause, the library's timers stay set for the clock @old. The first expires at @due. */
+	pid_t paused; /* the supervisor, if the clock has changed during its pause */
+	struct gn_wall_clock old;
+	int64_t due;
 };
 
 static struct gn_node_clock *clock_of(struct gn_live_faults *c, uint32_t node)
@@ -149,11 +153,48 @@ int gn_faults_check_clock(struct gn_live_faults *c, const struct gn_action *a, u
 	return gn_clock_check_processes(c->o.nodes, node, err);
 }
 
+/* A timer is missed if it has expired while the clock is behind at the end of the pause, or if only a clock
+ * that the library never sees makes it due. */
+static void check_paused_timers(const struct gn_node_clock *n, bool resumes)
+{
+	const int64_t now = read_ns(CLOCK_REALTIME);
+	const int64_t ahead = gn_clock_lead(n->settings, CLOCK_REALTIME, now) - n->old.offset -
+			      gn_clock_gain(now - n->old.since, n->old.drift_ppm);
+
+	n->settings->has_missed_wait |=
+		resumes ? ahead < 0 && n->due <= now : ahead > 0 && n->due <= now + ahead;
+}
+
+void gn_faults_resume_clock(struct gn_live_faults *c, uint32_t node)
+{
+	if (!c->clocks || !c->clocks[node].paused)
+		return;
+	if (c->clocks[node].paused == gn_nodes_program(c->o.nodes, node)->pid)
+		check_paused_timers(&c->clocks[node], true);
+	c->clocks[node].paused = 0;
+}
+
 void gn_faults_change_clock(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, int64_t t)
 {
 	struct gn_node_clock *n = clock_of(c, node);
+	const struct gn_node_process *p = gn_nodes_program(c->o.nodes, node);
+	GN_CLEANUP(gn_free_p) char *proc = gn_format("/proc/%d/root/proc", (int)p->pid);
+
+	if (n->paused && n->paused == p->pid) {
+		check_paused_timers(n, false);
+	} else {
+		gn_wall_clock_read(n->settings, &n->old);
+		n->due = INT64_MAX;
+	}
+	n->paused = p->paused ? p->pid : 0;
+	/* The search precedes the change, which may end a process. A second one waits for the library. */
+	const bool has_library =
+		gn_clock_needs_library(&c->o.topology->nodes[node]) && gn_has_own_proc(p->pid);
+	const bool misses = has_library && gn_clock_misses_timer(proc, &n->due);
 
 	change_clock(n, a, c->o.topology->nodes[node].program->monotonic_offset);
+	if (has_library && (n->old.steps != n->settings->steps || n->old.drift_ppm != n->settings->drift_ppm))
+		n->settings->has_missed_wait |= misses || gn_clock_misses_timer(proc, &n->due);
 	if (n->has_stepped || llabs(wall_offset(n)) < (int64_t)GN_SEC)
 		return;
 	GN_CLEANUP(gn_free_p)

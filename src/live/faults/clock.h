@@ -16,6 +16,9 @@ int gn_faults_check_clock(struct gn_live_faults *c, const struct gn_action *a, u
 			  struct gn_err *err);
 void gn_faults_change_clock(struct gn_live_faults *c, const struct gn_action *a, uint32_t node, int64_t t);
 
+/* At the end of a pause of @node, note whether a timer has expired that a change should have delayed. */
+void gn_faults_resume_clock(struct gn_live_faults *c, uint32_t node);
+
 /* At the end of the run, record the waits and timers that the faults have missed. */
 void gn_faults_end_clocks(struct gn_live_faults *c);
 void gn_faults_clocks_done(struct gn_live_faults *c);

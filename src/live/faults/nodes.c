@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions on a node: on its processes, limits, connections and power. */
 
+#include "live/faults/clock.h"
 #include "live/disks/disks.h"
 #include "live/faults/files.h"
 #include "live/faults/orders.h"
@@ -350,6 +351,7 @@ int gn_faults_act_on_node(struct gn_live_faults *c, const struct gn_action *a, u
 		break;
 	case GN_NODE_RESUMES:
 		done = gn_nodes_resume(n, node);
+		gn_faults_resume_clock(c, node);
 		break;
 	}
 	if (!done && !a->upgrade) /* the process has already died */

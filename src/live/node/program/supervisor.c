@@ -11,6 +11,7 @@
 
 #include "live/node/container/container.h"
 #include "live/node/exchange/exchange.h"
+#include "live/node/faults/clock/tracer.h"
 #include "live/node/ipc_socket.h"
 #include "live/node/program/maelstrom.h"
 #include "live/node/program/probe_usage.h"
@@ -369,6 +370,8 @@ static void pause_all(struct gn_supervisor *s, bool pause)
 		s->resumed_at = gn_now();
 	s->paused = pause;
 	kill(-1, pause ? SIGSTOP : SIGCONT);
+	if (pause)
+		gn_clock_continue_tracers();
 	gn_hosted_commands_resume(s);
 	atomic_store_explicit(&s->own.slice->counters.awake, !pause, memory_order_release);
 	if (!pause)

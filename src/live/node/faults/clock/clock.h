@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Conversions between true time and a node's time, in ns. They also run inside the node's programs, so they
- * use no library, except to wait for a change. */
+ * use no library, except to follow a change. */
 #pragma once
 
+#include <fcntl.h>
 #include <linux/futex.h>
+#include <linux/random.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -131,4 +133,38 @@ static inline bool gn_clock_move_timer(const struct gn_wall_clock *from, const s
 	t->it_value = from_ns(at > 0 ? at : 1); /* 0 would disarm the timer */
 	t->it_interval = from_ns(gn_clock_true_length(to->drift_ppm, interval));
 	return true;
+}
+
+/* All timerfds share one inode, so a tag tells them apart: a lock on one byte, which lasts as long as any
+ * process has the timerfd, and which /proc shows. Its offset has random bits, a thread ID and a descriptor.
+ */
+#define TAG_FDS	    (INT64_C(1) << 20)
+#define TAG_THREADS (INT64_C(1) << 22) /* PID_MAX_LIMIT */
+#define TAG_TWIN    (TAG_FDS - 1)      /* as the descriptor: the timerfd only mirrors a POSIX timer */
+
+/* Replace the tag of the timerfd @fd, or remove it if @thread is 0. Return: the new tag, or 0. */
+static inline int64_t gn_timerfd_tag(int fd, pid_t thread, int number)
+{
+	fcntl(fd, F_OFD_SETLK, &(struct flock){ .l_type = F_UNLCK });
+	for (uint32_t salt = 0, i = 0; thread && i < 4; i++) {
+		syscall(SYS_getrandom, &salt, sizeof(salt), (long)GRND_INSECURE);
+		const int64_t tag = ((salt >> 12) * TAG_THREADS + thread) * TAG_FDS + number;
+
+		if (!fcntl(fd, F_OFD_SETLK, &(struct flock){ F_WRLCK, .l_start = tag, .l_len = 1 }))
+			return tag;
+	}
+	return 0;
+}
+
+/* Return whether any timerfd has @tag; with the @command F_OFD_GETLK, any but @fd. */
+static inline bool gn_tag_exists(int fd, int command, int64_t tag)
+{
+	struct flock lock = { F_WRLCK, .l_start = tag, .l_len = 1 };
+
+	return tag && !fcntl(fd, command, &lock) && lock.l_type != F_UNLCK && lock.l_start == tag;
+}
+
+static inline bool gn_timerfd_has_tag(int fd, int64_t tag)
+{
+	return !gn_tag_exists(fd, F_OFD_GETLK, tag) && gn_tag_exists(fd, F_GETLK, tag);
 }

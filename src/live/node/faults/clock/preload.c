@@ -8,7 +8,8 @@
  * jemalloc read the clock while they initialize.
  *
  * A process that has used a deadline on the wall clock gets a thread that sleeps until the clock changes.
- * That thread sets the timers again, and sends a signal to each thread that waits for such a deadline.
+ * That thread sets the timers again, and sends a signal to each thread that waits for such a deadline. The
+ * library cannot record a gap, so it tags its timers, and reach.h finds those that the thread misses.
  *
  * libfaketime 0.9.10 cannot do this job: it deadlocks with jemalloc (Redis), and it either steps the
  * monotonic clock with the wall clock, so that sem_clockwait() never returns, or makes clock_nanosleep() on
@@ -242,12 +243,11 @@ static struct timespec shown_length(const struct timespec *actual)
 
 /* ---- waits that follow a change of the clock ---- */
 
-enum { THREAD_IDS = 1 << 22 }; /* PID_MAX_LIMIT */
 enum { IDLE, WAITING, SIGNALING };
 
 /* By thread ID. Unlike a list, this survives a wait that is canceled or left by longjmp(). */
-static _Atomic char threads[THREAD_IDS];
-static _Atomic pid_t last_thread;
+static _Atomic char threads[TAG_THREADS];
+static _Atomic pid_t last_thread, watcher;
 
 static _Thread_local __attribute__((tls_model("initial-exec"))) struct wait {
 	clockid_t clock;
@@ -581,6 +581,8 @@ static const struct itimerspec *true_timer(const struct itimerspec *t, bool abso
 struct timer {
 	int fd; /* or -1 for the POSIX timer @id */
 	timer_t id;
+	int twin;    /* a timerfd with the setting of the POSIX timer, which /proc does not show */
+	int64_t tag; /* of @fd or @twin */
 	int flags;
 	bool is_wall;
 	bool is_canceled; /* by a step; it has been made to expire, and gets @setting back when it is read */
@@ -629,6 +631,8 @@ static struct timer *add_timer(void)
 
 static int set_true_timer(const struct timer *t, const struct itimerspec *setting, struct itimerspec *old)
 {
+	if (t->fd < 0 && gn_timerfd_has_tag(t->twin, t->tag))
+		NEXT(timerfd_settime)(t->twin, t->flags & TIMER_ABSTIME, setting, NULL);
 	return t->fd >= 0 ? NEXT(timerfd_settime)(t->fd, t->flags, setting, old)
 			  : NEXT_VERSION(timer_settime, "GLIBC_2.3.3")(t->id, t->flags, setting, old);
 }
@@ -645,7 +649,7 @@ static void move_timer(struct timer *t)
 	struct timespec now;
 
 	if (!t->is_wall || t->is_canceled ||
-	    (t->fd >= 0 ? timerfd_gettime(t->fd, &t->setting)
+	    (t->fd >= 0 ? !gn_timerfd_has_tag(t->fd, t->tag) || timerfd_gettime(t->fd, &t->setting)
 			: NEXT_VERSION(timer_gettime, "GLIBC_2.3.3")(t->id, &t->setting)))
 		return;
 	true_time(CLOCK_REALTIME, &now);
@@ -661,6 +665,27 @@ static void move_timer(struct timer *t)
 	} else if (is_armed && !set_true_timer(t, &t->setting, NULL) && has_expired) {
 		ioctl(t->fd, TIMERFD_SET_TICKS, &(uint64_t){ 1 });
 	}
+}
+
+static void close_twin(const struct timer *t)
+{
+	if (t && t->fd < 0 && gn_timerfd_has_tag(t->twin, t->tag) && !gn_timerfd_tag(t->twin, 0, 0))
+		syscall(SYS_close, t->twin); /* unlike close(), no cancellation point */
+}
+
+static void tag_timer(struct timer *t, const struct itimerspec *setting)
+{
+	while (t->is_wall && !watcher)
+		sched_yield();
+	if (t->fd >= 0) {
+		t->tag = gn_timerfd_tag(t->fd, t->is_wall ? watcher : 0, t->fd);
+	} else if (t->is_wall) {
+		t->twin = timerfd_create(CLOCK_REALTIME, TFD_CLOEXEC);
+		t->tag = gn_timerfd_tag(t->twin, watcher, TAG_TWIN);
+		NEXT(timerfd_settime)(t->twin, TIMER_ABSTIME, setting, NULL);
+	}
+	if (t->is_wall && !t->tag)
+		fail("gossipnet: cannot track a timer for clock faults; raise the limit on open files\n");
 }
 
 static int set_timer(struct timer t, const struct itimerspec *shown, struct itimerspec *old)
@@ -685,6 +710,10 @@ static int set_timer(struct timer t, const struct itimerspec *shown, struct itim
 				  t.flags & TFD_TIMER_CANCEL_ON_SET && is_readable(t.fd);
 	const int r = set_true_timer(&t, actual, old);
 
+	if (!r) {
+		close_twin(entry);
+		tag_timer(&t, actual);
+	}
 	if (!r && (entry || t.is_wall))
 		*(entry ?: add_timer()) = t;
 	unlock_timers(&mask);
@@ -706,6 +735,7 @@ int timer_delete(timer_t id)
 	sigset_t mask;
 	struct timer *t = lock_timers(-1, id, &mask);
 
+	close_twin(t);
 	if (t)
 		*t = timers.all[--timers.n];
 	unlock_timers(&mask);
@@ -752,6 +782,7 @@ static void *watch_clock(void *argument)
 {
 	struct stat st;
 
+	watcher = gettid();
 	for (uint32_t seen = (uint32_t)(uintptr_t)argument;;) {
 		gn_clock_await_change(settings(), seen,
 				      has_main_exited ? &(struct timespec){ 0, SECOND / 10 } : NULL);
@@ -774,10 +805,11 @@ static void start_watcher(void)
 	sigset_t mask;
 	pthread_t thread;
 
-	if (is_watched || atomic_exchange(&is_watched, true))
+	if (is_watched)
 		return;
 	block_signals(&mask);
-	if (pthread_create(&thread, NULL, watch_clock, (void *)(uintptr_t)seen))
+	if (!atomic_exchange(&is_watched, true) &&
+	    pthread_create(&thread, NULL, watch_clock, (void *)(uintptr_t)seen))
 		fail("gossipnet: cannot start the thread for clock faults; raise the limit on processes\n");
 	pthread_sigmask(SIG_SETMASK, &mask, NULL);
 }
@@ -795,6 +827,7 @@ void pthread_exit(void *result)
 static void reset_in_child(void)
 {
 	is_watched = false;
+	watcher = 0;
 	has_main_exited = false;
 	timers.n = 0;
 	timers.lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;

@@ -6,12 +6,14 @@
 #include <link.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/timerfd.h>
 
-#include "live/node/faults/intercept/settings.h"
+#include "live/node/faults/clock/clock.h"
 #include "util/proc.h"
 
 #define GO_REASON     "is a Go program, which no preloaded library reaches"
 #define STATIC_REASON "is statically linked, so no library can be preloaded into it"
+#define MOVE_TIMEOUT  (100 * GN_MSEC) /* for the library to set the timers of a node again */
 
 enum { HEADERS_MAX = 256, NAME_SIZE = 32 };
 
@@ -253,4 +255,73 @@ int gn_clock_reaches_processes(const char *proc, bool is_traced, struct gn_err *
 			return -ENOTSUP;
 	}
 	return 0;
+}
+
+/* ---- the library's timers ---- */
+
+struct timerfd {
+	long tag, ticks;
+	unsigned flags;
+	struct timespec left, interval;
+};
+
+/* The tag is 0 unless the descriptor @fd of @thread is a timerfd that has one. */
+static struct timerfd read_timerfd(int proc, pid_t thread, int fd)
+{
+	char text[512];
+	struct timerfd t = { 0 };
+
+	return sscanf(strstr(gn_proc_read(text, sizeof(text), proc, "%d/fdinfo/%d", thread, fd), "OFDLCK")
+			      ?: "",
+		      "OFDLCK %*s %*s %*s %*s %ld %*s clockid: %*d ticks: %ld settime flags: %o "
+		      "it_value: (%ld, %ld) it_interval: (%ld, %ld)",
+		      &t.tag, &t.ticks, &t.flags, &t.left.tv_sec, &t.left.tv_nsec, &t.interval.tv_sec,
+		      &t.interval.tv_nsec) == 7
+		       ? t
+		       : (struct timerfd){ 0 };
+}
+
+/* The tag names the library's thread, which ends at an exit or execve(), and the descriptor that it moves.
+ * Only that descriptor reports a step. The wait keeps a pause from overtaking the thread. */
+static bool is_missed(int proc, pid_t thread, int fd, gn_time timeout, int64_t *due)
+{
+	const struct timerfd t = read_timerfd(proc, thread, fd);
+	const int watcher = (int)(t.tag / TAG_FDS % TAG_THREADS), number = (int)(t.tag % TAG_FDS);
+	const bool is_armed = to_ns(&t.left) || (t.ticks && to_ns(&t.interval));
+	const int64_t end = (int64_t)gn_wall_now() + GN_MIN(to_ns(&t.left), INT64_MAX / 4);
+	struct gn_proc_stat st = { 0 };
+	char name[NAME_SIZE];
+
+	while (t.tag && gn_proc_stat_at(proc, watcher, &st) && strchr("RD", st.state) && gn_now() < timeout)
+		usleep(50);
+	if (is_armed && (st.state == 'T' || st.state == 't'))
+		*due = GN_MIN(*due, end);
+	const bool is_lost =
+		t.flags & TFD_TIMER_CANCEL_ON_SET
+			? fd != number ||
+				  !*gn_proc_read(name, sizeof(name), proc, "%d/task/%d/comm", thread, watcher)
+			: is_armed && number != TAG_TWIN && read_timerfd(proc, watcher, number).tag != t.tag;
+
+	return is_lost && read_timerfd(proc, thread, fd).tag == t.tag; /* not closed or set meanwhile */
+}
+
+bool gn_clock_misses_timer(const char *proc, int64_t *due)
+{
+	const gn_time timeout = gn_now() + MOVE_TIMEOUT;
+	bool misses = false;
+
+	GN_EACH_PID (it, "%s", proc) {
+		bool is_done = !belongs_to_node(dirfd(it.dir), it.pid);
+
+		GN_EACH_PID (thread, "%s/%d/task", proc, it.pid) { /* the first may have exited */
+			if (is_done)
+				break;
+			misses |= is_missed(dirfd(it.dir), thread.pid, 0, timeout, due);
+			GN_EACH_PID (fd, "%s/%d/fdinfo", proc, thread.pid) { /* from 1 on */
+				misses |= is_missed(dirfd(it.dir), thread.pid, fd.pid, timeout, due);
+				is_done = true;
+			}
+		}
+	}
+	return misses;
 }

@@ -10,7 +10,6 @@
 #include <pthread.h>
 #include <sched.h>
 #include <sys/auxv.h>
-#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
@@ -25,6 +24,8 @@
 #include "util/proc.h"
 #include "util/spawn.h"
 
+#define WATCHER_NAME "gossipnet-clock" /* of the thread that follows the clock */
+
 static struct {
 	struct gn_intercept_settings *settings; /* NULL while the tracer is switched off */
 	bool reports;
@@ -35,6 +36,19 @@ static struct {
 void gn_clock_tracer_use_proc(int proc)
 {
 	tracer.proc = proc;
+}
+
+void gn_clock_continue_tracers(void)
+{
+	char name[32];
+
+	if (tracer.settings)
+		GN_EACH_PID (it, "/proc")
+			GN_EACH_PID (thread, "/proc/%d/task", it.pid)
+				if (it.pid > 1 && !strcmp(gn_proc_read(name, sizeof(name), AT_FDCWD,
+								       "/proc/%d/comm", thread.pid),
+							  WATCHER_NAME "\n"))
+					kill(it.pid, SIGCONT);
 }
 
 unsigned short gn_clock_filter(struct sock_filter code[GN_FILTER_EXTENSION_MAX])
@@ -267,7 +281,7 @@ struct entry {
 	struct gn_timed_call call;
 	pid_t tracer;  /* the thread that traces the call; -1 while it starts; or 0 */
 	pid_t process; /* that has the timer */
-	int witness;   /* an epoll instance that lists a timerfd as long as any process has it; or -1 */
+	int64_t tag;   /* of a timerfd, or 0 */
 };
 
 static struct table {
@@ -311,17 +325,17 @@ static struct entry *find(const struct gn_timed_call *c, bool of_timer)
 
 static void forget(struct entry *e)
 {
-	gn_close_p(&e->witness);
-	*e = (struct entry){ .witness = -1 };
+	*e = (struct entry){ 0 };
 }
 
 static bool is_obsolete(const struct entry *e)
 {
 	char text[1024];
 	struct gn_proc_stat st;
+	GN_CLEANUP(gn_close_p) int any = e->tag ? timerfd_create(CLOCK_REALTIME, TFD_CLOEXEC) : -1;
 
-	if (e->witness >= 0 && *READ_PROC(text, "self/fdinfo/%d", e->witness))
-		return !strstr(text, "tfd:");
+	if (any >= 0)
+		return !gn_tag_exists(any, F_GETLK, e->tag);
 	gn_proc_stat_parse(READ_PROC(text, "%d/stat", (int)(e->process ?: e->call.thread)), &st);
 	return !st.state || (st.state == 'Z' && (!e->process || st.threads == 1));
 }
@@ -335,7 +349,7 @@ static struct entry *add(const struct gn_timed_call *c)
 		if (is_obsolete(&table.all[i]))
 			forget(&table.all[i]);
 	e = find(&(struct gn_timed_call){ 0 }, false) ?: GN_APPEND(table.all, table.n, table.cap);
-	*e = (struct entry){ *c, .witness = -1 };
+	*e = (struct entry){ *c, .tag = 0 };
 	return e;
 }
 
@@ -346,14 +360,15 @@ static int borrow_timerfd(const struct entry *e)
 	return (int)syscall(SYS_pidfd_getfd, process, id_of(&e->call), 0);
 }
 
+/* An entry with a tag stays until the tag is gone, because its number may now be that of another timerfd. */
 static void remember_timer(const struct gn_timed_call *c)
 {
 	struct entry *e = find(c, true);
 	char status[256];
 
-	if (e)
+	if (e && !e->tag)
 		forget(e);
-	if (!c->is_wall)
+	if (!c->is_wall && !e)
 		return;
 	const char *field = strstr(READ_PROC(status, "%d/status", (int)c->thread), "\nTgid:");
 
@@ -361,8 +376,10 @@ static void remember_timer(const struct gn_timed_call *c)
 	e->process = field ? atoi(field + strlen("\nTgid:")) : c->thread;
 	GN_CLEANUP(gn_close_p) int fd = is_timerfd(c) ? borrow_timerfd(e) : -1;
 
-	if (fd >= 0 && (e->witness = epoll_create1(EPOLL_CLOEXEC)) >= 0)
-		epoll_ctl(e->witness, EPOLL_CTL_ADD, fd, &(struct epoll_event){ 0 });
+	if (!timerfd_gettime(fd, &(struct itimerspec){ 0 }))
+		e->tag = gn_timerfd_tag(fd, c->is_wall ? e->process : 0, id_of(c));
+	if (!c->is_wall)
+		forget(e);
 }
 
 /* Like gn_timed_call_convert(), with the table locked. The thread @by traces the call if that is needed. */
@@ -371,7 +388,7 @@ static int convert_and_remember(struct gn_timed_call *c, pid_t by)
 	const int r = gn_timed_call_convert(c);
 	pthread_t watcher;
 
-	*(find(c, false) ?: add(c)) = (struct entry){ *c, r > 0 ? by : 0, .witness = -1 };
+	*(find(c, false) ?: add(c)) = (struct entry){ *c, r > 0 ? by : 0, .tag = 0 };
 	if (c->kind == GN_WAIT_TIMER)
 		remember_timer(c);
 	if (!table.is_watched && (c->is_wall || c->kind == GN_WAIT_DEADLINE)) {
@@ -644,7 +661,7 @@ static bool move_timerfd(struct entry *e)
 	GN_CLEANUP(gn_close_p) int fd = borrow_timerfd(e);
 	struct itimerspec left;
 
-	if (fd < 0 || timerfd_gettime(fd, &left) < 0)
+	if (!gn_timerfd_has_tag(fd, e->tag) || timerfd_gettime(fd, &left) < 0)
 		return false;
 	if (!move_timer(&e->call, &left))
 		return true;
@@ -736,6 +753,7 @@ static void interrupt(int signal GN_UNUSED)
 /* Timers come first, because a restarted wait may be traced, and its thread then cannot set them. */
 static void *watch_clock(void *unused)
 {
+	prctl(PR_SET_NAME, WATCHER_NAME);
 	sigaction(INTERRUPT_SIGNAL, &(struct sigaction){ .sa_handler = interrupt, .sa_flags = SA_RESTART },
 		  NULL);
 	for (;;) {

@@ -29,6 +29,9 @@ void gn_clock_tracer_init(struct gn_intercept_settings *settings, bool reports);
 /* Name the proc file system, which stays open, in a process that has none at /proc. */
 void gn_clock_tracer_use_proc(int proc);
 
+/* After pausing a node, continue its helpers that serve a filter, so that they still follow the clock. */
+void gn_clock_continue_tracers(void);
+
 /* Like gn_timed_calls_filter(), but write nothing unless the tracer is switched on. */
 unsigned short gn_clock_filter(struct sock_filter code[GN_FILTER_EXTENSION_MAX]);
 
