@@ -175,13 +175,17 @@ def idle(args, work):
     nginx = {"command": "mkdir /var/lib/nginx; exec /usr/sbin/nginx -e stderr -c $PWD/nginx.conf",
              "ready": {"port": 80}}
     client = {"name": "get", "node": "b", "target": "a", "every": "10m", "http": "http://$TARGET/"}
+    late = {"command": "sleep 29d; echo leader; exec sleep infinity", "state": {"output": "(leader)"}}
+    kill = {"kill": {"state": "leader", "within": "30d"}}
     good = True
     row("cluster", "duration", "CPU seconds")
     for i, (name, topology, bound) in enumerate([
             ("two sleeping programs", pair("1d", sleep, sleep), 2),
             ("two sleeping programs", pair("365d", sleep, sleep), None),
             ("idle nginx", pair("1d", nginx), 10),
-            ("nginx with a request every 10 minutes", pair("7d", nginx, clients=[client]), None)]):
+            ("nginx with a request every 10 minutes", pair("7d", nginx, clients=[client]), None),
+            ("a sleeping program on a real disk", pair("30d", {**sleep, "disk": "ext4"}), None),
+            ("a selector that waits for 29 days", pair("30d", late, schedule=[kill]), None)]):
         cpu = cpu_of(work, f"idle-{i}", topology)
         row(name, topology["duration"], f"{cpu:.1f}")
         good &= not bound or cpu <= bound
