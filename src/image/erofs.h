@@ -25,7 +25,7 @@ struct gn_erofs_file {
 		struct gn_erofs_file *file;
 		uint32_t layer; /* the caller's own */
 	} * entries;
-	size_t n_entries;
+	size_t n_entries, cap_entries;
 	uint32_t depth; /* the caller's own */
 
 	/* The remaining fields are private. */

@@ -9,7 +9,7 @@
 #include "image/stack.h"
 #include "util/walk.h"
 
-enum { LINKS_MAX = 40, NOBODY = 65534 };
+enum { LINKS_MAX = 40, NOBODY = 65534, STEPS_MAX = 200000000 };
 
 /* ---- the tree ---- */
 
@@ -19,12 +19,16 @@ static struct gn_erofs_entry *entry_in(struct gn_packed *p, struct gn_erofs_file
 	const size_t n = dir->n_entries, at = GN_BISECT(i, 0, n, strcmp(dir->entries[i].name, name) < 0);
 	struct gn_erofs_entry *old = dir->entries;
 
+	p->steps++;
 	if (at < n && !strcmp(old[at].name, name))
 		return &old[at];
-	if (!(n & (n - 1))) /* the array is full */
-		dir->entries = memcpy(gn_arena_alloc(&p->arena, (2 * n + 1) * sizeof(*old)),
+	if (n == dir->cap_entries) {
+		dir->cap_entries = 2 * n + 2;
+		dir->entries = memcpy(gn_arena_alloc(&p->arena, dir->cap_entries * sizeof(*old)),
 				      n ? old : (void *)"", n * sizeof(*old));
+	}
 	p->n_entries++;
+	p->steps += (n - at) / 64;
 	memmove(&dir->entries[at + 1], &dir->entries[at], (dir->n_entries++ - at) * sizeof(*old));
 	dir->entries[at] = (struct gn_erofs_entry){ .name = gn_arena_copy(&p->arena, name, strlen(name)) };
 	return &dir->entries[at];
@@ -85,6 +89,7 @@ static void hide(struct gn_packed *p, struct gn_erofs_file *dir, const char *nam
 {
 	size_t kept = 0;
 
+	p->steps += 1 + dir->n_entries / 4;
 	for (const struct gn_erofs_entry *e = dir->entries; e < dir->entries + dir->n_entries; e++) {
 		const bool matches =
 			(!name || !strcmp(e->name, name)) && strcmp(e->name, ".") && strcmp(e->name, "..");
@@ -182,6 +187,9 @@ static int visit(void *context, struct gn_tar *tar, const struct gn_tar_entry *e
 {
 	struct gn_packed *p = context;
 	struct gn_err why = { "" };
+
+	if (p->steps > STEPS_MAX)
+		return gn_fail(err, -E2BIG, "refused, because the layer's paths take too long to resolve");
 	/* As for an unpacked layer, the size of the cache also bounds the number of entries. */
 	const int r = p->n_entries > p->cache->limit / GN_EROFS_BLOCK ? -EDQUOT : add_entry(p, tar, e, &why);
 

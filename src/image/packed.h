@@ -21,6 +21,7 @@ struct gn_packed {
 	struct gn_erofs_file *root;
 	uint32_t layer;
 	uint64_t n_entries;
+	uint64_t steps; /* the work so far, where a lookup of a name counts as 1 */
 };
 
 /* Call gn_packed_done() even after a failure. */

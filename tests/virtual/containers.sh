@@ -33,6 +33,8 @@ open("lower.tar", "wb").write(m.layer([
 open("upper.tar", "wb").write(m.layer([
     m.file("/t/.wh.gone"), m.file("/t/opaque/both/new"), m.file("/t/opaque/.wh..wh..opq"),
     m.file("/t/link/new"), m.file("/t/replaced"), m.hard_link("/t/hard", "t/target")]))
+open("links.tar", "wb").write(m.layer([*(m.symlink(f"/l{i}", "./" * 2000 + f"l{i + 1}") for i in range(39)),
+                                       *(m.file(f"/l0/{i}") for i in range(3000))]))
 EOF
 image files --program id --program setpriv --layer lower.tar --layer upper.tar
 cat >files.yaml <<'EOF'
@@ -84,6 +86,10 @@ mv original.tar files.tar
 has "an image that exceeds the cache" \
 	"$(GOSSIPNET_IMAGE_CACHE_SIZE=1MB gn run files.yaml --virtual-time -o large 2>&1)" \
 	'refused, because it expands to more than the 1.0 MB'
+image maze --layer links.tar
+has "an image whose links are a maze" \
+	"$(gn run files.yaml --virtual-time --set nodes.root.image=docker-archive:maze.tar -o maze 2>&1)" \
+	"paths take too long to resolve"
 
 # ---- volumes ----
 
