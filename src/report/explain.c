@@ -39,9 +39,12 @@ static int print_entries(sqlite3 *db, bool is_complete, FILE *f, struct gn_err *
 {
 	const int64_t longest = gn_db_number(db, "SELECT max(4, max(length(node))) FROM course", GN_NO_ARGS);
 	const int width = (int)GN_MIN(longest, (int64_t)NAME_COLUMNS);
+	const int times = (int)gn_db_number(
+		db, "SELECT max(8, length(printf('%.3f', max(t_ns) / 1e9))) FROM course", GN_NO_ARGS);
 	int r = 0;
 
-	fprintf(f, "\n   TIME/s  SOURCE   %-*s  WHAT (> witness, + not in the baseline)\n", width, "NODE");
+	fprintf(f, "\n %*s  SOURCE   %-*s  WHAT (> witness, + not in the baseline)\n", times, "TIME/s", width,
+		"NODE");
 	GN_EACH_ROW (q, db,
 		     "SELECT mark, t_ns / 1e9, source, node, rtrim(text), ' [' || repeats || ']' FROM course"
 		     " WHERE ? OR weight <= 1 ORDER BY t_ns, rowid",
@@ -49,8 +52,9 @@ static int print_entries(sqlite3 *db, bool is_complete, FILE *f, struct gn_err *
 		GN_CLEANUP(gn_free_p)
 		char *text = gn_printable(gn_db_string(q, 4), is_complete ? TEXT_MAX : ENTRY_COLUMNS);
 
-		fprintf(f, "%1s%8.3f  %-7s  %-*s  %s%s\n", gn_db_string(q, 0), sqlite3_column_double(q, 1),
-			gn_db_string(q, 2), width, GN_PRINTABLE(gn_db_string(q, 3), NAME_COLUMNS), text,
+		fprintf(f, "%1s%*.3f  %-7s  %-*s  %s%s\n", gn_db_string(q, 0), times,
+			sqlite3_column_double(q, 1), gn_db_string(q, 2), width,
+			GN_PRINTABLE(gn_db_string(q, 3), NAME_COLUMNS), text,
 			GN_PRINTABLE(gn_db_string(q, 5), ENTRY_COLUMNS));
 	}
 	fputc('\n', f);

@@ -20,6 +20,8 @@ const char *gn_duration(char out[GN_NUMBER_MAX], int64_t ns)
 		snprintf(out, GN_NUMBER_MAX, "%.1f us", (double)ns / 1e3);
 	else if (ns < 1000000000 && ns > -1000000000)
 		snprintf(out, GN_NUMBER_MAX, "%.1f ms", (double)ns / 1e6);
+	else if (ns > (int64_t)GN_DAY)
+		snprintf(out, GN_NUMBER_MAX, "%.3f d", (double)ns / GN_DAY);
 	else
 		snprintf(out, GN_NUMBER_MAX, "%.*f s", decimals((double)ns / 1e9), (double)ns / 1e9);
 	return out;

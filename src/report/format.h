@@ -10,7 +10,8 @@
 
 enum { GN_NUMBER_MAX = 32 }; /* buffer size for any formatted number */
 
-/* Format a duration, such as "85.3 us", "612.3 ms" or "1.234 s". INT64_MAX (never) becomes "-". Return:
+/* Format a duration, such as "85.3 us", "612.3 ms", "1.234 s" or "9.042 d". INT64_MAX (never) becomes "-".
+ * Return:
  * @out. */
 const char *gn_duration(char out[GN_NUMBER_MAX], int64_t ns);
 

@@ -80,7 +80,8 @@ enum {
 	SEVERAL,
 	STATES,
 	MODELS,
-	ROWS
+	ROWS,
+	TIMES
 };
 
 /* If there are more rows than the limit ?1, the table has the worst ones. */
@@ -106,7 +107,8 @@ static const char faults[] = LABELED
 	"  row_number() OVER (ORDER BY t_ns, id, first) AS row, max(length(title)) OVER (),"
 	"  max(length(label)) OVER (), max(outages + ongoing > 1) OVER (), EXISTS (SELECT 1 FROM state)"
 	"   AND EXISTS (SELECT 1 FROM state_source WHERE kind IS NOT 'healthcheck'),"
-	"  count(reads) OVER () > 0, (SELECT count(*) FROM joined) FROM worst ORDER BY row";
+	"  count(reads) OVER () > 0, (SELECT count(*) FROM joined),"
+	"  max(5, length(printf('%.1f', max(t_ns) OVER () / 1e9))) FROM worst ORDER BY row";
 
 /* Format the length of an outage, with the marks for a lower bound and for an ambiguous cause. */
 static const char *outage_text(char out[GN_NUMBER_MAX + 2], sqlite3_stmt *q, int column)
@@ -153,7 +155,7 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 	char text[GN_NUMBER_MAX];
 
 	if (row == 1) {
-		fprintf(f, "%-*s", titles + 9, "fault");
+		fprintf(f, "%-*s", sqlite3_column_int(q, TIMES) + 4 + titles, "fault");
 		if (has_clients)
 			fprintf(f, "  %-*s     outage%s  errors  p99 before  p99 after", clients, "client",
 				sqlite3_column_int(q, SEVERAL) ? "    longest  count" : "");
@@ -161,7 +163,7 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 			fputs("   stale reads  staleness", f);
 		fputs(has_states ? "  all agree after\n" : "\n", f);
 	}
-	fprintf(f, "%5.1f s  ", seconds(q, AT));
+	fprintf(f, "%*.1f s  ", sqlite3_column_int(q, TIMES), seconds(q, AT));
 	fprintf(f, "%*s", titles - print_text(f, q, TITLE, TITLE_COLUMNS), "");
 	if (has_clients)
 		print_impact(f, q, clients);
