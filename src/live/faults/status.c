@@ -83,6 +83,12 @@ struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c
 		else if (status == GN_STATUS_UNREADY)
 			gn_judge(&j, GN_CHECK_UNJUDGED,
 				 "the health check of %s needs more time after the last fault", n->name);
+		else if (runs && (unsigned)gn_faults_progress(c, v) & GN_PROGRAM_FAILING &&
+			 has_current_health(c, v))
+			gn_judge(
+				&j, GN_CHECK_UNJUDGED,
+				"the latest health probe of %s has failed; raise the duration, or lower its retries",
+				n->name);
 	}
 	return j;
 }

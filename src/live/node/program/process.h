@@ -28,6 +28,7 @@ enum { GN_EXIT_CRASH_ACCEPTED = 3 };
 #define GN_PROGRAM_READY      (GN_PROGRAM_ENDED << 8)	/* its startup is over */
 #define GN_PROGRAM_UNREADY    (GN_PROGRAM_READY << 1)	/* it has had a setback, before or after that */
 #define GN_PROGRAM_CRASHED    (GN_PROGRAM_READY << 2)	/* it has crashed unexpectedly after its startup */
+#define GN_PROGRAM_FAILING    (GN_PROGRAM_READY << 3)	/* the latest probe of its health check has failed */
 
 /* Return how long @program may take from its start until it is ready, and until it exits if it @completes. */
 gn_dur gn_program_start_limit(const struct gn_program *program, bool completes);

@@ -22,6 +22,7 @@ struct gn_state_watcher {
 	const struct gn_state_plan *plan;
 	struct gn_pattern *pattern;
 	bool had_value;
+	gn_time known; /* when the state last had a value */
 	/* The last change. */
 	enum gn_state_status status;
 	char text[GN_STATE_VALUE_MAX + 1]; /* the value, or the cause of a failed poll */
@@ -85,6 +86,8 @@ static void observe(struct gn_state_watcher *w, enum gn_state_status status, con
 	/* Until there is a value, a new cause of failure is reported too, for the warning at the end. */
 	const bool text_matters = status == GN_STATE_KNOWN || !w->had_value;
 
+	if (status == GN_STATE_KNOWN)
+		w->known = t;
 	if (status == w->status && (!text_matters || !strcmp(text, w->text)))
 		return;
 	w->had_value |= status == GN_STATE_KNOWN;
@@ -256,6 +259,10 @@ static void observe_health(struct gn_state_watcher *w, const struct gn_exchange_
 	snprintf(s->health_failure, sizeof(s->health_failure), "%s", result->detail);
 	gn_timer_set(&s->loop, &w->next_poll, gn_health_update(w->health, !result->outcome, sent, now));
 	observe(w, GN_STATE_KNOWN, gn_health_name(w->health->status), sent, now);
+	if (!result->outcome != !(s->progress & GN_PROGRAM_FAILING)) {
+		s->progress ^= GN_PROGRAM_FAILING;
+		gn_supervisor_publish(s);
+	}
 	if (w->health->status == before)
 		return;
 	if (w->health->status == GN_HEALTH_HEALTHY) {
@@ -266,6 +273,14 @@ static void observe_health(struct gn_state_watcher *w, const struct gn_exchange_
 
 	gn_supervisor_log(s, "the health check failed: %s", cause);
 	gn_supervisor_miss(s, GN_REACHED(GN_HEALTHY), "the program is unhealthy (%s)", cause);
+}
+
+/* A long interval must not leave the state unknown for long after a start. */
+static gn_dur poll_interval(const struct gn_state_watcher *w, gn_time now)
+{
+	const gn_time started = w->supervisor->started_at;
+
+	return w->known > started ? w->plan->every : GN_MIN(w->plan->every, GN_MAX(now - started, GN_SEC));
 }
 
 static void on_reply(void *context, uint64_t sent, const struct gn_exchange_result *result)
@@ -282,7 +297,7 @@ static void on_reply(void *context, uint64_t sent, const struct gn_exchange_resu
 	else if (!w->supervisor->paused)
 		observe(w, GN_STATE_NO_REPLY, result->detail, w->polled, now);
 	if (!w->health)
-		gn_timer_set(&w->supervisor->loop, &w->next_poll, sent + w->plan->every);
+		gn_timer_set(&w->supervisor->loop, &w->next_poll, sent + poll_interval(w, now));
 	if (!w->health || !result->outcome)
 		w->polled = sent;
 	publish_confirmation(w->supervisor, w->health);
