@@ -7,6 +7,8 @@
 
 enum { GN_TRIGGERS_MAX = 1000 };
 
+#define GN_TRIGGER_DONE_TIMEOUT (60 * GN_SEC) /* the default of `within` with `until: done` */
+
 struct gn_trigger {
 	enum gn_trigger_kind kind;
 	const char *value;     /* the pattern of a line or of a path, the state, or the client's name */

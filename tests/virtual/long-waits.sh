@@ -42,6 +42,30 @@ happens "a selector gives up on time" missed "t_ns FROM choice" "8 * $DAY"
 waits outlasts "$leads" '{kill: {state: candidate, within: 90d}}'
 has "or when the run ends" "$? $(<outlasts.log)" 'the entry at 259.* was not executed'
 
+has "the summary counts days" "$(<selector.log)" '^passed +9\.042 d '
+same "its table of faults stays aligned" "$(grep -A1 '^fault ' selector.log | awk '{ print length }' | uniq | wc -l)" 1
+
+virtual trigger ends.yaml --set until=done --set 'schedule=[{when: {output: leader}, kill: a}]'
+has "a trigger that gives up names its key" "$(xargs -d '\n' <trigger.log | tr -s ' ')" 'default of its "within"'
+
+# ---- long intervals ----
+
+waits polled "command: 'rm -f /tmp/s; sleep 3; echo leader >/tmp/s; $idle', state: {command: cat /tmp/s, every: 1d}" \
+	'{at: 49h, kill: a, for: 1m}'
+within "a state is known soon after a restart" \
+	"$(sql polled/run.db "SELECT max(t_ns) / 1e9 - 49 * 3600 - 60 FROM state WHERE value = 'leader'")" 3 6
+
+# ready_after COMMAND: print the outcome of a check of a program whose daily probe fails while /tmp/bad exists.
+ready_after() {
+	pair "$1; $idle" 10.5d >health.yaml
+	rm -rf health
+	virtual health health.yaml --set 'checks=[{eventually: ready}]' \
+		--set 'nodes.a.healthcheck={command: "test ! -e /tmp/bad", interval: 1d}'
+	echo "$? $(grep -m1 -o 'latest health probe' health.log)"
+}
+same "failed probes with retries left are no pass" "$(ready_after 'sleep 8.5d; touch /tmp/bad')" '1 latest health probe'
+same "a later success is" "$(ready_after 'sleep 8.5d; touch /tmp/bad; sleep 1d; rm /tmp/bad')" '0 '
+
 # ---- commands ----
 
 waits ready "command: $idle" \
@@ -80,6 +104,7 @@ for phase in 'running schedule=[{at: 0s, leave: a, for: 1s}]' 'stopping duration
 	sleep 1
 	kill $! && wait $!
 	has "an interrupt of a slow stop keeps the nodes' files ($name)" "$(cat "$name"/nodes/a/output "$name.log")" '^asked'
+	same "the date is not blamed ($name)" "$(grep -c start_date "$name.log")" 0
 done
 
 # ---- disks ----

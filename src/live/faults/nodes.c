@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Executes the actions on a node: on its processes, limits, connections and power. */
 
-#include "live/faults/clock.h"
 #include "live/disks/disks.h"
+#include "live/faults/clock.h"
 #include "live/faults/files.h"
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"

@@ -44,11 +44,14 @@ static struct gn_firing disarm(struct gn_live_faults *c, const struct queued *q)
 static void record_miss(struct gn_live_faults *c, const struct queued *q, uint32_t events)
 {
 	const struct gn_trigger *t = trigger_of(q);
+	const char *hint = c->o.topology->until_done && q->waited == GN_TRIGGER_DONE_TIMEOUT
+				   ? " in 60 s, the default of its \"within\""
+				   : "";
 	GN_CLEANUP(gn_free_p)
 	char *why = events >= t->count ? gn_format("its trigger %s fired too late", t->text)
-		    : events ? gn_format("its trigger %s did not fire: only %u of %u events occurred",
-					 t->text, events, t->count)
-			     : gn_format("its trigger %s did not fire", t->text);
+		    : events ? gn_format("its trigger %s did not fire%s: only %u of %u events occurred",
+					 t->text, hint, events, t->count)
+			     : gn_format("its trigger %s did not fire%s", t->text, hint);
 
 	gn_no_effect_record(&c->futile,
 			    (struct gn_futile_action){

@@ -215,9 +215,10 @@ static int handle_signals(struct guest_run *g, struct gn_err *err)
 	case GN_SIGNALS_NO_REQUEST:
 		return 0;
 	case GN_SIGNALS_INTERRUPT:
+		g->run->was_interrupted = true;
 		if (!g->run->has_database)
-			return gn_fail(err, -EINTR, "interrupted while %s; no result was written",
-				       g->up ? "building the network" : "booting the guest kernel");
+			return gn_fail(err, -EINTR, "interrupted %s; no result was written",
+				       g->up ? "during startup" : "while booting the guest kernel");
 		gn_channel_send(g->channel, GN_MESSAGE_INTERRUPT, NULL, 0, NULL);
 		g->end_by = GN_MIN(g->end_by, gn_now() + SHUTDOWN_TIMEOUT);
 		return 0;

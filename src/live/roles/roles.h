@@ -31,6 +31,7 @@ struct gn_run {
 	const char *kernel_release, *trace; /* as in struct gn_live_options */
 	FILE *notify;			    /* stream that is notified when run.db exists, or NULL */
 	bool has_database;		    /* run.db exists */
+	bool was_interrupted;		    /* in a guest kernel */
 	char phase[24];			    /* last phase shown */
 	char guest_usage[200];	  /* a line of the summary that run.db lacks, since it does not repeat */
 	uint32_t failed_node;	  /* as in struct gn_outcome */

@@ -248,7 +248,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		gn_run_end_failed_start(&run, o, r, err);
 	if (r > 0)
 		gn_fail(err, r, "%s", run.last_error.text);
-	if (r && r != -EINTR && *run.guest_usage && !o->replay.stops)
+	if (r && !run.was_interrupted && *run.guest_usage && !o->replay.stops)
 		GN_FEATURES_DO(features, remark_on_failure, &run.environment, run.dir.path);
 	settle_node_data(&run, o->keep_data, r);
 	gn_result_dir_done(&run.dir);

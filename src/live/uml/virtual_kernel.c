@@ -40,6 +40,8 @@ void gn_virtual_kernel_busiest(struct gn_err *ret)
 	gn_proc_read(text, sizeof(text), AT_FDCWD, GN_VIRTUAL_PARAMETERS "/busiest");
 	if (sscanf(text, "%u %71s %23[^\n]", &percent, node, process) < 2)
 		gn_fail(ret, 0, "%u %% of it for gossipnet's own processes", percent);
+	else if (!strcmp(node, "guest")) /* a helper, such as a DHCP client, has the guest's own host name */
+		gn_fail(ret, 0, "%u %% of it for the process %s", percent, process);
 	else
 		gn_fail(ret, 0, "%u %% of it for the process %s in node %s", percent, process, node);
 	gn_make_printable(ret->text);

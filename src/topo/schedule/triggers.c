@@ -11,8 +11,6 @@
 #include "topo/trigger.h"
 #include "util/pattern.h"
 
-#define DONE_TIMEOUT (60 * GN_SEC) /* default of `within` with `until: done` */
-
 /* Return the message for a trigger that cannot be planned, or NULL. */
 static const char *conflict_in(const struct gn_schedule *s, const struct gn_raw_trigger *raw)
 {
@@ -102,7 +100,7 @@ static gn_dur longest_wait(const struct gn_schedule *s, const struct gn_raw_trig
 {
 	const struct gn_topology *t = &s->p->t;
 	const gn_dur within = raw->within.at		      ? raw->within.number
-			      : t->until_done && !t->stays_up ? DONE_TIMEOUT
+			      : t->until_done && !t->stays_up ? GN_TRIGGER_DONE_TIMEOUT
 							      : GN_NEVER;
 
 	return s->raw->every.at && !gn_verbs[s->verb].repeats_itself
