@@ -39,6 +39,7 @@ waits chosen "$leads" '{run: date, node: {state: leader, within: 20d}}'
 happens "the selector of a command" chosen "t_ns FROM command" "9 * $DAY"
 waits missed "$leads" '{kill: {state: leader, within: 8d}}'
 happens "a selector gives up on time" missed "t_ns FROM choice" "8 * $DAY"
+replays "a run whose error names a line of its file" missed
 waits outlasts "$leads" '{kill: {state: candidate, within: 90d}}'
 has "or when the run ends" "$? $(<outlasts.log)" 'the entry at 259.* was not executed'
 

@@ -25,6 +25,9 @@ void gn_emulation_record_failure(struct emulation *e, enum gn_failure failure, c
 	if (failure <= e->outcome.failure)
 		return;
 	e->outcome.failure = failure;
+	/* A guest reads the topology from the result, by a path that the machine may lack. */
+	if (e->o->environment.is_guest && gn_is_below(reason, e->o->dir))
+		reason += strlen(e->o->dir) + 1;
 	gn_fail(&e->outcome.reason, 0, "%s", reason);
 }
 

@@ -329,12 +329,13 @@ static int run_job(struct guest *g, struct gn_outcome *ret, struct gn_err *err)
 {
 	int r = receive_job(g, err);
 
+	/* The mount comes first, because stored errors name the path of the topology. */
+	if (r == 0 && g->job.environment.has_virtual_time)
+		r = mount_result(&g->job, err);
 	if (r == 0)
 		r = gn_result_topology(g->job.dir, &g->topology, err);
 	if (r == 0)
 		r = gn_guest_load_modules_for(g->topology, err);
-	if (r == 0 && g->job.environment.has_virtual_time)
-		r = mount_result(&g->job, err);
 	if (r < 0)
 		return r;
 	gn_capacity_reserve_neighbors(g->topology, &g->job.environment);
