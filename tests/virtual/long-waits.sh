@@ -56,7 +56,7 @@ waits polled "command: 'rm -f /tmp/s; sleep 3; echo leader >/tmp/s; $idle', stat
 within "a state is known soon after a restart" \
 	"$(sql polled/run.db "SELECT max(t_ns) / 1e9 - 49 * 3600 - 60 FROM state WHERE value = 'leader'")" 3 6
 
-# ready_after COMMAND: print the outcome of a check of a program whose daily probe fails while /tmp/bad exists.
+# ready_after COMMAND: print how a run ends whose daily health probe fails while /tmp/bad exists.
 ready_after() {
 	pair "$1; $idle" 10.5d >health.yaml
 	rm -rf health
