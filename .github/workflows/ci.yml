@@ -35,7 +35,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        linux: [7.1.13, 7.2.12, 7.3.8]
+        linux: [7.2.12, 7.3.8]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/cache@v5

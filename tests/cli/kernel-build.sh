@@ -169,7 +169,7 @@ same "back to the first" "$(build 7.2.1) $(tried)$(build) $(wc -l <compilations)
 name=$(build linux-7.10.0)
 has "a tree is built without its old objects" "$(<"$cache/$name")" '^7.10.0\+[0-9a-f]{8} after$'
 same "that tree is unchanged" "$(<linux-7.10.0/patched)" before
-has "an old series" "$(build linux-6.12.1)" '^failed.*Linux 6.12.1\+.* is older than 7.1'
+has "an old series" "$(build linux-6.12.1)" '^failed.*Linux 6.12.1\+.* is older than 7.2'
 echo other >linux-7.10.0/patched
 has "a series to which the patch does not apply" "$(build linux-7.10.0)" '^failed.*patch does not apply to Linux 7.10.0'
 echo before >linux-7.10.0/patched
