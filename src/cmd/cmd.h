@@ -243,6 +243,12 @@ enum gn_purpose {
 int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpose purpose,
 		    struct gn_topology **ret, struct gn_err *err);
 
+struct gn_original;
+
+/* Open the result @name, load its topology, and prepare its repetition; see replay/original.h. */
+int gn_options_open_original(const struct gn_options *o, const char *name, struct gn_original *ret,
+			     struct gn_err *err);
+
 /* Refuse virtual time under sudo, and warn root. Return: 0 or -EINVAL. */
 int gn_check_virtual_time_user(struct gn_err *err);
 

@@ -4,14 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "live/node/container/container.h"
-#include "live/uml/virtual_kernel.h"
 #include "report/format.h"
 #include "store/directory.h"
 #include "store/reader.h"
 #include "util/log.h"
-#include "util/printable.h"
-#include "util/version.h"
 
 /* A trace is large, so a run keeps only its digest, and a replay keeps it only after a difference. */
 #define TRACE "system-calls.txt"
@@ -22,21 +18,8 @@ static bool is_complete(sqlite3 *db)
 	return gn_run_meta_is(db, "system_calls_digest", NULL);
 }
 
-int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct gn_err *err)
+static int check_end(sqlite3 *db, const char *dir, const struct gn_replay_options *o, struct gn_err *err)
 {
-	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	const int r = gn_result_open(dir, &db, err);
-
-	if (r)
-		return r;
-	if (!gn_run_meta_is(db, "time", "virtual"))
-		return gn_fail(
-			err, -EINVAL,
-			"%s did not run in virtual time, so it cannot be replayed; look for the same failure "
-			"with gossipnet run --virtual-time and several seeds",
-			dir);
-	if (!is_complete(db))
-		return gn_fail(err, -EINVAL, "%s is incomplete; replay a run that has reached its end", dir);
 	const int64_t cut = gn_run_meta_int(db, "real_time_limit_reached_ns", INT64_MAX);
 	const int64_t end = GN_MIN(gn_run_meta_int(db, "ended_ns", 0), cut);
 
@@ -49,32 +32,7 @@ int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct g
 	if (o->stops && (int64_t)o->stop_at > end)
 		return gn_fail(err, -EINVAL, "--at: the run ends after %.3f s; choose an earlier time",
 			       (double)end / 1e9);
-	if (!gn_run_meta_is(db, "build", gn_exact_version) ||
-	    !gn_run_meta_is(db, "kernel_build", gn_virtual_kernel_id))
-		gn_log(GN_LOG_WARNING, "another version of gossipnet has made %s, so the replay may differ",
-		       dir);
 	return 0;
-}
-
-/* Return the release of Linux on which the result in @dir ran, or NULL if the machine lacks that kernel. The
- * caller frees it. */
-static char *original_release(const char *dir)
-{
-	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	GN_CLEANUP(gn_free_p) char *kernel = NULL;
-	char release[128];
-
-	if (gn_result_open(dir, &db, NULL) || !gn_run_meta(db, "kernel", release, sizeof(release)))
-		return NULL;
-	if (!gn_virtual_kernel_find(release, &kernel, NULL))
-		return gn_strdup(release);
-	gn_make_printable(release);
-	if (!gn_virtual_kernel_find(NULL, &kernel, NULL))
-		gn_log(GN_LOG_WARNING,
-		       "%s ran on Linux %s, but the replay uses %s and may differ; to get the same kernel, run "
-		       "\"make kernel LINUX=%s\"",
-		       dir, release, kernel, strchr(release, '+') ? "PATH-OF-ITS-SOURCE" : release);
-	return NULL;
 }
 
 /* A replay may well fail, as its original did. Return: 0 if it has a result to compare, or -Exxx. */
@@ -154,20 +112,18 @@ static int print_stopped(const char *dir, gn_time t, FILE *out, struct gn_err *e
 	return 0;
 }
 
-int gn_replay(const char *original, struct gn_live_options o, FILE *out, struct gn_err *err)
+int gn_replay(const struct gn_original *original, FILE *out, struct gn_err *err)
 {
+	struct gn_live_options o = original->run;
 	GN_CLEANUP(gn_free_p) char *trace = gn_format("%s/" TRACE, o.output);
-	GN_CLEANUP(gn_free_p) char *release = original_release(original);
 	GN_CLEANUP(gn_free_p) char *row = NULL;
 	const gn_time until = o.replay.stops ? o.replay.stop_at : GN_NEVER;
 
-	o.kernel = GN_VIRTUAL_KERNEL;
-	o.kernel_release = release;
 	o.trace = TRACE;
-	int r = gn_containers_recall(o.topology, original, o.trust, err);
+	int r = check_end(original->db, original->dir, &o.replay, err);
 
 	if (!r)
-		r = execute(&o, err) ?: gn_first_different_row(original, o.output, until, &row, err);
+		r = execute(&o, err) ?: gn_first_different_row(original->dir, o.output, until, &row, err);
 	if (!r && o.replay.stops)
 		r = print_stopped(o.output, until, out, err);
 	if (!row)
@@ -176,11 +132,13 @@ int gn_replay(const char *original, struct gn_live_options o, FILE *out, struct 
 		return r;
 	if (row) {
 		fprintf(out, "replay: NOT exact; %s", row);
+		gn_original_print_changes(original, o.output, out);
 		return print_cause(&o, out, err) ?: 1;
 	}
 	fputs(o.replay.stops
 		      ? "replay: stopped; up to then, the output and the states equal those of the original\n"
 		      : "replay: exact; all tables and all system calls equal those of the original\n",
 	      out);
+	gn_original_print_changes(original, o.output, out);
 	return 0;
 }

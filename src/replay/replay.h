@@ -3,20 +3,16 @@
  * are equal if their tables are, including the kernel's digest of all system calls. */
 #pragma once
 
-#include "live/roles/start.h"
-
-/* Check that the result in @dir is from a complete run in virtual time, which reaches the stop in @o. Return:
- * 0 or -Exxx. */
-int gn_replay_check(const char *dir, const struct gn_replay_options *o, struct gn_err *err);
+#include "replay/original.h"
 
 /**
- * gn_replay() - execute the run @o, whose topology is that of the result @original, and compare the two.
- * @o: o->output is required. With o->replay.stops, the runs are compared only up to that time, and the
+ * gn_replay() - execute original->run, and compare it with the original.
+ * @original: with run.replay.stops, the runs are compared only up to that time, and the
  *	state of the nodes is printed.
  *
  * Return: 0 if the runs are equal; 1 if they differ, which is explained on @out; or -Exxx.
  */
-int gn_replay(const char *original, struct gn_live_options o, FILE *out, struct gn_err *err);
+int gn_replay(const struct gn_original *original, FILE *out, struct gn_err *err);
 
 /* ---- difference.c ---- */
 
