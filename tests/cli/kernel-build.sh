@@ -130,6 +130,7 @@ has "a changed tree has another digest" "$(fetch linux-7.10.0 "$sum")" '^status 
 
 [ "$(uname -m)" = x86_64 ] || finish
 printf '%s\n' '--- a/patched' '+++ b/patched' '@@ -1 +1 @@' -before +after >kernel/hooks.patch
+: >kernel/files.patch
 printf '#!/bin/sh\ntest ! -e %s/broken\n' "$work" >kernel/prove
 id=$(kernel/build --id)
 for tool in flex bison bc; do ln -s /bin/true tools/$tool; done

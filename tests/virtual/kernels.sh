@@ -39,7 +39,7 @@ has "it blames the kernel for a difference" "$said" 'but the original ran on ano
 
 for version in $(awk '/^[0-9.]+ / { print $1 }' "$top/kernel/sources" | uniq); do
 	same "Linux $version is available" "$("$top/kernel/fetch" linux "$version")" "$version"
-	check "the patch applies to it" patch --silent --force --fuzz=0 -p1 -d linux -i "$top/kernel/hooks.patch"
+	check "the patch applies to it" patch --silent --force --fuzz=0 -p1 -d linux -i <(cat "$top"/kernel/*.patch)
 	rm -rf linux
 done
 finish
