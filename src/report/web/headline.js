@@ -3,6 +3,7 @@
 
 import { h, put, sanitize, userText } from "./dom.js";
 import { sentence } from "./format.js";
+import { overview } from "./overview.js";
 
 /**
  * The banner that opens a report whose measurements are suspect or invalid. A verdict can have several reasons.
@@ -48,22 +49,31 @@ const shaperNote = ({ shaper, where, shaper_reason: reason, time }) =>
 /**
  * The failure that opens a report. If timing cannot explain it, the verdict is a note instead of a banner.
  * @param {import("./model.js").Row} finding @param {HTMLElement | false} banner @param {string} verdict
+ * @param {HTMLElement} picture
  */
-const lead = ({ text, timing, repeats, proof }, banner, verdict) => h("div", { id: "finding" },
-	h("p", { class: "verdict invalid" }, text), h("p", {}, timing),
+const lead = ({ text, repeats, proof }, banner, verdict, picture) => h("div", { id: "finding" },
+	h("p", { class: "verdict invalid" }, text), picture,
 	repeats && h("p", {}, `Reproducibility: ${repeats}.`),
 	banner && proof ? h("p", { class: "note" }, sentence(verdict)) : banner);
 
 /** @param {import("./model.js").Run} run */
 export const headline = run => {
-	const element = h("header", { id: "headline" });
+	const element = h("header", { id: "headline" }), picture = overview(run), others = h("details");
 
 	run.watch(() => {
 		const { meta, headline: sentences = [], left_out: leftOut = [], live, lost, alarms = 0 } = run.data;
 		const how = meta.backend === "sim" ? "simulated" : meta.time ? "measured in virtual time" : "measured";
 		const doubted = meta.verdict === "suspect" || meta.verdict === "invalid";
 		const [finding] = run.data.finding, banner = doubted && doubt(sentences[0], meta.verdict === "invalid");
+		const facts = [
+			...sentences.slice(doubted ? 1 : 0).map((s, i) => !(finding && s.startsWith(finding.text)) && h("p", {
+				class: i || finding ? `figure${i < alarms ? " error" : ""}` : leadClasses(run.data, doubted),
+			}, sentence(s))),
+			meta.shaper && h("p", { class: "note", id: "shaper" }, shaperNote(meta)),
+		];
 
+		if (finding)
+			put(others, h("summary", {}, "Other results of this run"), ...facts, h("p", {}, finding.timing));
 		document.title = `${sanitize(meta.name)} – gossipnet`;
 		put(element,
 			!finding && banner,
@@ -71,11 +81,7 @@ export const headline = run => {
 				meta.protocol !== "none" && meta.protocol && ` · ${meta.protocol}`, ` · seed ${meta.seed} · `,
 				h("time", {}, String(meta.started_utc || "").replace("T", " ").replace("Z", " UTC"))),
 			h("h1", {}, userText(meta.name)),
-			finding && lead(finding, banner, sentences[0]),
-			...sentences.slice(doubted ? 1 : 0).map((s, i) => !(finding && s.startsWith(finding.text)) && h("p", {
-				class: i || finding ? `figure${i < alarms ? " error" : ""}` : leadClasses(run.data, doubted),
-			}, sentence(s))),
-			meta.shaper && h("p", { class: "note", id: "shaper" }, shaperNote(meta)),
+			...finding ? [lead(finding, banner, sentences[0], picture), others] : facts,
 			lost && h("p", { class: "error", role: "alert" }, `Updates have stopped: ${lost}`),
 			...leftOut.map(s => h("p", { class: "note" }, s)));
 	});

@@ -53,7 +53,7 @@ export const marks = run => run.data.mark.map(m => ({ from: m.t_ns, to: m.until_
  * @param {Scale} scale @param {{from: number, to: number, text: string}[]} periods
  * @param {string} kind @param {string} title @param {number} top
  */
-const labeledBars = (scale, periods, kind, title, top) => {
+export const labeledBars = (scale, periods, kind, title, top) => {
 	/** @type {number[]} */
 	const ends = [];
 	const placed = periods.map(period => {

@@ -27,7 +27,8 @@ const HELP = "Drag across the timeline to see the output and the failed requests
 const FAULTS_LISTED = 4;
 
 /** @param {Panel} panel @param {number} width @param {(Element | false)[]} behind */
-const panelElement = ({ kind, title, legend, height, shapes }, width, behind) => h("div", { class: `panel ${kind}` },
+export const panelElement = ({ kind, title, legend, height, shapes }, width, behind) => h("div",
+	{ class: `panel ${kind}` },
 	title !== "" && h("div", { class: "key" }, h("h3", {}, userText(title)), ...legend),
 	svg("svg", { width, height, "aria-hidden": "true" }, ...behind, ...shapes));
 
