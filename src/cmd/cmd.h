@@ -112,6 +112,8 @@ struct gn_command_row {
 	    "output runs shaper virtual-time machine machines queue password-file ca-file with", 1, 1) \
 	ROW(replay, RUN, "replay", "RUN", "repeat a run in virtual time exactly, or stop it and show its processes", \
 	    "output at capture trust no-report", 1, 1) \
+	ROW(retest, RUN, "retest", "FINDING", "run a finding or a failed result as a regression test", \
+	    "output set runs cores shaper trust", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
 	ROW(cache, RUN, "cache", "[clear | add IMAGE]", "list or remove cached simulation results and images", \

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cmd/cmd.h"
+#include "report/report.h"
 #include "remote/batch/batch.h"
 #include "remote/queue/queued_study.h"
 #include "util/signals.h"
@@ -32,3 +33,12 @@ void gn_executor_finish(struct gn_executor_choice *c, const char *dir);
 
 /* Also remove the remote directory of a hunt that has ended between two batches. */
 void gn_executor_choice_done(struct gn_executor_choice *c);
+
+/* What a hunt or a retest needs to show its progress, and to be interrupted. */
+struct gn_hunt_display {
+	struct gn_signals signals;
+	struct gn_progress progress;
+	bool quiet;
+};
+
+int gn_hunt_show_progress(void *display, const struct gn_status *s);

@@ -12,15 +12,9 @@
 #define DEFAULT_TIME (1200 * GN_SEC)
 enum { DEFAULT_RUNS = 10000, RUNS_MAX = 1000000000, EXIT_FOUND = 3 };
 
-struct hunt_command {
-	struct gn_signals signals;
-	struct gn_progress progress;
-	bool quiet;
-};
-
-static int on_progress(void *context, const struct gn_status *s)
+int gn_hunt_show_progress(void *display, const struct gn_status *s)
 {
-	struct hunt_command *c = context;
+	struct gn_hunt_display *c = display;
 
 	if (!c->quiet)
 		gn_progress_show(&c->progress, s, gn_now());
@@ -125,7 +119,7 @@ static int hunt(const struct gn_options *o, struct gn_hunt_options *ho, struct g
 	GN_CLEANUP(gn_free_p)
 	char *dir =
 		o->output ? gn_strdup(o->output) : gn_format("results/%s/hunt", ho->subject->topology->name);
-	struct hunt_command *c = ho->context;
+	struct gn_hunt_display *c = ho->context;
 	int r = gn_signals_open(&c->signals, err);
 
 	if (r)
@@ -150,9 +144,9 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 {
 	GN_CLEANUP(gn_executor_choice_done) struct gn_executor_choice remote = { 0 };
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	struct hunt_command c = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
+	struct gn_hunt_display c = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
 	struct gn_hunt_options ho = {
-		.fresh = o->fresh, .is_strict = o->strict, .context = &c, .on_progress = on_progress
+		.fresh = o->fresh, .is_strict = o->strict, .context = &c, .on_progress = gn_hunt_show_progress
 	};
 	struct gn_subject_options so = {
 		.metric = o->maximize, .kernel = o->kernel, .shaper = o->shaper, .trust = o->trust

@@ -38,6 +38,27 @@ static const struct gn_key hunt_keys[] = {
 	{ "ignore", "the default properties to leave out: crashes, informed, agreed, served, invented, refused, lost or ready", GN_TYPE_VALUES,
 	  FIELD(ignore), .choices = properties },
 };
+
+#define OF_RETEST(member) .offset = offsetof(struct gn_raw_retest, member)
+
+const char *const gn_retest_times[] = { "virtual", "real", "simulated", NULL };
+
+static const struct gn_key retest_keys[] = {
+	{ "property", "what the finding broke: the title of a check, crash or command", GN_TYPE_STRING,
+	  OF_RETEST(property), .max = 4096, .multiline = true },
+	{ "time", "the kind of the runs", GN_TYPE_CHOICE, OF_RETEST(time), .choices = gn_retest_times, .value = "virtual" },
+	{ "vary", "the greatest change of the schedule's times", GN_TYPE_PERCENT, OF_RETEST(vary), .max = 500000, .value = "10%" },
+	{ "lengthen", "a variation may make faults longer", GN_TYPE_BOOL, OF_RETEST(lengthen), .max = 1, .value = "true" },
+	{ "ignore_crashes", "a crash does not fail the test", GN_TYPE_BOOL, OF_RETEST(ignore_crashes), .max = 1, .value = "false" },
+	{ "failed", "the number of variations in which the broken program failed", GN_TYPE_UINT, OF_RETEST(failed),
+	  .max = GN_RETEST_RUNS_MAX, .value = "0" },
+	{ "of", "the number of variations that the broken program ran", GN_TYPE_UINT, OF_RETEST(of),
+	  .max = GN_RETEST_RUNS_MAX, .value = "0" },
+	{ "digest", "identifies the test for which those numbers were measured", GN_TYPE_UINT, OF_RETEST(digest),
+	  .max = UINT32_MAX, .value = "0" },
+};
 /* clang-format on */
 
 const struct gn_schema gn_hunt_schema = GN_SCHEMA("hunt", hunt_keys, gn_raw_hunt, "{max_broken: minority}");
+const struct gn_schema gn_retest_schema =
+	GN_SCHEMA("retest", retest_keys, gn_raw_retest, "{property: crash}");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The keys of the `hunt:` block, which narrows the faults that `gossipnet hunt` draws. */
+/* The keys of the `hunt:` block, which narrows the faults that `gossipnet hunt` draws, and those of
+ * `retest:`, which a finding has instead. */
 #pragma once
 
 #include "config/keys.h"
@@ -12,4 +13,12 @@ struct gn_raw_hunt {
 		ignore, triggers, openings;
 };
 
-extern const struct gn_schema gn_hunt_schema;
+struct gn_raw_retest {
+	struct gn_raw raw;
+	struct gn_field property, time, vary, lengthen, ignore_crashes, failed, of, digest;
+};
+
+enum { GN_RETEST_RUNS_MAX = 10000 };
+
+extern const struct gn_schema gn_hunt_schema, gn_retest_schema;
+extern const char *const gn_retest_times[];

@@ -884,6 +884,8 @@ static const struct gn_key topology_keys[] = {
 	  .support = &live_checks },
 	{ "hunt", "narrows the faults that are drawn at random. Only for gossipnet hunt", GN_TYPE_MAP,
 	  FIELD(gn_raw_topology, hunt), .inner = &gn_hunt_schema, .always_decoded = true, .synonyms = "nemesis chaos fuzz" },
+	{ "retest", "makes a finding a regression test. Only for gossipnet retest", GN_TYPE_MAP,
+	  FIELD(gn_raw_topology, retest), .inner = &gn_retest_schema, .always_decoded = true },
 };
 const struct gn_schema gn_topology_schema =
 	GN_SCHEMA("a topology", topology_keys, gn_raw_topology, "{nodes: [{name: h1}, {name: h2}]}");

@@ -299,7 +299,7 @@ struct gn_raw_topology {
 	struct gn_field start_date, real_time_limit;
 	struct gn_field resource_interval, port_names, ports_from;
 	struct gn_field folder; /* working directory of scheduled commands */
-	struct gn_field clients, compose, regions, hunt;
+	struct gn_field clients, compose, regions, hunt, retest;
 	struct gn_field networks;
 	struct gn_field lan, routing, strict, tuned, checks;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,

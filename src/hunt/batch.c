@@ -115,7 +115,7 @@ int gn_trial_batch_run(const struct gn_trial_batch *b, struct gn_err *err)
 					 .batch = b,
 					 .plan = &plan,
 					 .dir = b->dir,
-					 .order = { runs, b->n, series.live ? 0 : b->n },
+					 .order = { runs, b->n, series.live && is_remote(b) ? 0 : b->n },
 					 .has = has },
 			       .has = has };
 	int r;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Executes a batch of trials with the remote executor of a study, or simulates it on the local cores. */
+/* Executes a batch of trials with the remote executor of a study, or on the local cores. A local live trial
+ * needs .keep. */
 #pragma once
 
 #include "hunt/trial.h"

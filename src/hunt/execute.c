@@ -139,6 +139,7 @@ static struct gn_trial trial_of(const struct gn_hunter *h, const struct gn_candi
 				  .extension = c->extension,
 				  .decisive = c->decisive,
 				  .has_real_disks = c->has_real_disks,
+				  .variation = c->variation,
 				  .probe = c->probe };
 }
 

@@ -9,6 +9,8 @@
 /* A live schedule counts as reliable if it fails in all of its first RECURRENCES repeats, and a shrunk one if
  * it fails in RELIABLE of its LIVE_REPEATS. */
 enum { RECURRENCES = 4, LIVE_REPEATS = 10, RELIABLE = 7, LONE_REPEATS = 3 };
+/* The most seeds to try without the faults that had no effect, and the most variations of a finding. */
+enum { OTHER_SEEDS = 32, VARIATIONS = 30 };
 /* Values of gn_candidate.attempt for the repetitions of a run. The search uses lower values. */
 enum { TEST_ATTEMPT = 1 << 16, REPEAT_ATTEMPT = 2 << 16, LONE_ATTEMPT = 3 << 16 };
 
@@ -27,6 +29,7 @@ struct investigation {
 	gn_dur planned;				      /* see POLISH_TIME */
 	struct gn_finding shown; /* the best schedule of which a failing run has left its result */
 	bool is_overload;	 /* the hunt's other runs have caused the failure */
+	uint32_t futile;	 /* mask of the faults that had no effect in any failing final repeat */
 	gn_time next_save;
 	bool is_announced;
 };
@@ -69,6 +72,7 @@ struct test {
 struct tally {
 	uint32_t failures, misses, valid;
 	uint32_t calm_failures;			/* in runs without a sign of load */
+	uint32_t futile;			/* mask of the faults without an effect in all failures */
 	const struct gn_trial_outcome *failure; /* the first, or NULL */
 };
 
@@ -85,6 +89,7 @@ static struct tally count(const struct investigation *v, const struct gn_hunter_
 			continue;
 		}
 		t.calm_failures += !runs->outcomes[i].notes.is_strained;
+		t.futile = (t.failures ? t.futile : UINT32_MAX) & runs->outcomes[i].notes.futile;
 		if (!t.failures++)
 			t.failure = &runs->outcomes[i];
 	}
@@ -265,6 +270,33 @@ static int shrink_stage(struct investigation *v, struct gn_err *err)
 	return r ? GN_MIN(r, 0) : gn_shrink(s, v->stage, best, err);
 }
 
+static struct gn_candidate without_faults(struct gn_candidate c, uint32_t mask)
+{
+	for (uint32_t i = c.faults.n; i--;)
+		if (mask >> i & 1)
+			gn_faults_remove(&c.faults, i, 1);
+	return c;
+}
+
+/* A fault without an effect would keep a corrected program from being judged. In virtual time it can survive
+ * the shrinker, because even the wait for a trigger shifts the run. Another seed then makes up for that. */
+static int drop_futile_faults(struct investigation *v, struct gn_err *err)
+{
+	struct gn_finding *f = v->f;
+	int r = 0;
+
+	for (uint32_t i = 0;
+	     r >= 0 && f->outcome.notes.futile && i < (v->h->o->space->fixed_seed ? 1 : OTHER_SEEDS); i++) {
+		struct gn_candidate c = without_faults(f->shrunk, f->outcome.notes.futile);
+
+		c.seed += i;
+		r = recurs(v, &c, 1, err);
+		if (r == 1)
+			f->shrunk = c;
+	}
+	return GN_MIN(r, 0);
+}
+
 /* The final duration has confirmed the failure. Save a shorter run, whose report is easier to read. */
 static int shorten_run(struct investigation *v, struct gn_err *err)
 {
@@ -343,6 +375,8 @@ static int shrink(struct investigation *v, struct gn_finding **ret_same, struct 
 
 	for (v->stage = 0; !r && !known && v->stage < GN_SHRINK_STAGES; v->stage++) {
 		r = shrink_stage(v, err);
+		if (!r && v->h->is_exact)
+			r = drop_futile_faults(v, err);
 		for (int later = (int)v->stage + 1; later < GN_SHRINK_STAGES; later++)
 			v->before[later] = v->f->shrunk;
 		known = gn_hunter_known_shape_in(v->h, v->f->property, &v->f->shrunk.faults);
@@ -373,6 +407,7 @@ static int adopt(struct investigation *v, struct gn_candidate c, uint32_t least,
 		f->shrunk = c;
 		f->repeats = t.valid;
 		f->failures = t.failures;
+		v->futile = t.futile;
 		f->is_exact = runs.n == 2 && t.failures == 2 &&
 			      outcomes[0].notes.digest == outcomes[1].notes.digest;
 	}
@@ -396,6 +431,8 @@ static int adopt_most_reliable(struct investigation *v, struct gn_err *err)
 	     !r && !v->h->is_exact && stage >= 0 && f->failures * LIVE_REPEATS < expected * f->repeats;
 	     stage--)
 		r = adopt(v, v->before[stage], f->failures ? f->failures + 3 : 1, err);
+	if (!r && !v->h->is_exact && v->futile)
+		r = adopt(v, without_faults(f->shrunk, v->futile), 1, err);
 	if (r || !f->shrunk.faults.n || f->property == GN_NONE || v->h->is_exact || f->failures >= RELIABLE)
 		return r;
 	/* A rare failure may have nothing to do with the faults. */
@@ -403,6 +440,34 @@ static int adopt_most_reliable(struct investigation *v, struct gn_err *err)
 
 	faultless.faults.n = 0;
 	return adopt(v, faultless, GN_MAX(f->failures / 2, 2u), err);
+}
+
+/* A variation is needed unless those before it have enough failures, or still may. */
+static bool is_variation_needed(void *test, const bool *is_done, uint32_t run)
+{
+	const struct test *t = test;
+
+	return run - count(t->v, &t->runs, 0, run, is_done).misses < GN_RATE_FAILURES;
+}
+
+/* Measure the rate of failure for `gossipnet retest`, while the broken program still exists. If the time is
+ * up, the variations so far count. */
+static int measure_variations(struct investigation *v, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) struct gn_candidate *all = gn_alloc(VARIATIONS, sizeof(*all));
+	struct gn_trial_outcome outcomes[VARIATIONS];
+	struct test t = { v, .runs = { all, outcomes, VARIATIONS, .is_needed = is_variation_needed,
+				       .context = &t } };
+
+	for (uint32_t i = 0; i < VARIATIONS; i++) {
+		all[i] = v->f->shrunk;
+		all[i].variation = i + 1;
+	}
+	const int r = gn_hunter_execute(v->h, &t.runs, err);
+
+	v->f->variations = t.runs.n_done;
+	v->f->failed_variations = count(v, &t.runs, 0, t.runs.n_done, NULL).failures;
+	return r == -ECANCELED && !v->h->result->interrupted ? 0 : r;
 }
 
 /* @ended is the result of the work on the finding. */
@@ -414,6 +479,10 @@ static int add_finding(struct investigation *v, int ended, struct gn_err *err)
 	f->is_unfinished = ended;
 	if (f->is_unfinished)
 		snprintf(f->name, sizeof(f->name), GN_UNFINISHED_NAME);
+	else if (v->futile)
+		gn_log(GN_LOG_WARNING,
+		       "drawn fault %d of %s has no effect, but no run failed without it; remove it before a retest",
+		       __builtin_ffs((int)v->futile), f->name);
 	struct gn_finding shown = *f;
 
 	shown.shrunk = v->shown.shrunk;
@@ -473,6 +542,8 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_
 	gn_hunter_choose_name(h, f->property, 0, f);
 	if (!r && !same && !(may_be_chance && f->is_unconfirmed))
 		r = adopt_most_reliable(&v, err);
+	if (!r && !same && h->is_exact && f->failures && f->property != GN_NONE)
+		r = measure_variations(&v, err);
 	const bool failed = r && r != -ECANCELED;
 
 	h->result->is_cut_short |= r == -ECANCELED;

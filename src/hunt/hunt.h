@@ -10,6 +10,9 @@
 
 enum { GN_FINDINGS_MAX = 100, GN_HUNT_PARALLEL_MAX = 64 };
 
+/* The measurement of a finding's rate of failure ends at this number of failures. */
+enum { GN_RATE_FAILURES = 6 };
+
 enum gn_hunt_limit { GN_HUNT_RUNS, GN_HUNT_TIME, GN_HUNT_FINDINGS, GN_HUNT_LIMITS };
 
 struct gn_hunt_options {
@@ -40,6 +43,7 @@ struct gn_candidate {
 	bool has_real_disks; /* as in struct gn_trial */
 	gn_dur probe;	     /* as in struct gn_trial */
 	uint32_t number;     /* from which a run of the search was drawn */
+	uint32_t variation;  /* as in struct gn_trial */
 };
 
 /* A schedule that breaks a property, or the worst case of a metric. */
@@ -50,8 +54,9 @@ struct gn_finding {
 	uint32_t run, n_drawn; /* the run that revealed the finding, from 1, and its number of faults */
 	uint32_t shrink_runs;
 	uint32_t repeats, failures; /* the valid repeats of the shrunk schedule, and those that failed */
-	bool is_unfinished;	    /* the hunt ended before it had shrunk and repeated the schedule */
-	bool is_unconfirmed;	    /* no repeat has failed, so the schedule is not shrunk */
+	uint32_t variations, failed_variations; /* in real time, the repeats serve as those */
+	bool is_unfinished;  /* the hunt ended before it had shrunk and repeated the schedule */
+	bool is_unconfirmed; /* no repeat has failed, so the schedule is not shrunk */
 	bool has_report;
 	bool is_exact;	      /* two runs in virtual time have made the same system calls */
 	uint32_t other_kinds; /* mask of the kinds in other schedules that shrank to the same shape */

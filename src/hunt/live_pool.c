@@ -27,7 +27,7 @@
 #define PROBE_HEAD_START (1500 * GN_MSEC)
 /* The weight of the latest sample in the moving average of the idle time. */
 #define SMOOTHING 0.2
-enum { FIRST_LIMIT_PER_CPU = 4, OVERLOAD_SECONDS = 5, REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
+enum { FIRST_LIMIT_PER_CPU = 4, OVERLOAD_SECONDS = 5 };
 
 struct job {
 	struct gn_trial trial; /* owns .faults, and has no .keep */
@@ -186,16 +186,6 @@ static char *directory_of(const struct gn_live_pool *p, const struct job *j)
 	return gn_format("%s/%" PRIu64, p->scratch, j->number);
 }
 
-/* The processes of a killed trial may still create files for a moment. */
-static void remove_scratch(const char *path)
-{
-	gn_tree_remove(path);
-	for (int i = 0; i < REMOVE_TRIES && !access(path, F_OK); i++) {
-		usleep(REMOVE_WAIT_US);
-		gn_tree_remove(path);
-	}
-}
-
 static void execute_job(const struct gn_live_pool *p, const struct job *j, const char *keep)
 {
 	GN_CLEANUP(gn_free_p) char *dir = directory_of(p, j);
@@ -252,7 +242,7 @@ static void end_job(struct gn_live_pool *p, struct job *j)
 	GN_CLEANUP(gn_free_p) char *dir = directory_of(p, j);
 
 	gn_kill_and_reap(j->pid);
-	remove_scratch(dir);
+	gn_trial_remove_files(dir);
 	close(j->socket);
 	free((char *)j->trial.faults);
 	*j = p->jobs[--p->n];
@@ -340,7 +330,7 @@ struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn
 	set_limit(p, FIRST_LIMIT_PER_CPU * o->cores);
 	p->idle = IDLE_MIN;
 	gn_cpu_load_begin(&p->load, GN_CPU_NO_PROCESSES);
-	remove_scratch(p->scratch);
+	gn_trial_remove_files(p->scratch);
 	return p;
 }
 
@@ -350,7 +340,7 @@ void gn_live_pool_free(struct gn_live_pool *p)
 		return;
 	while (p->n)
 		end_job(p, p->jobs);
-	remove_scratch(p->scratch);
+	gn_trial_remove_files(p->scratch);
 	free(p->scratch);
 	free(p);
 }

@@ -178,6 +178,18 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 						!is_valid || gn_db_number(e->db, strained, GN_NO_ARGS) };
 }
 
+/* A run of a retest that has broken nothing is no evidence unless it went as the finding says. */
+static int require_all_faults(const struct evidence *e, struct gn_trial_outcome *ret)
+{
+	GN_EACH_OPTIONAL_ROW (q, e->db,
+			      "SELECT " GN_GAP_TEXT_SQL
+			      " FROM gap WHERE hides = 'all' OR (entry AND hides NOT NULL)",
+			      GN_NO_ARGS)
+		return gn_trial_discard(ret, GN_TRIAL_INVALID, gn_db_string(q, 0));
+	return e->failure == GN_FAILURE_SCHEDULE ? gn_trial_discard(ret, GN_TRIAL_INVALID, e->reason.text)
+						 : 0;
+}
+
 /* Of an invalid run, only crashes and wrong data count. */
 static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *ret, struct gn_err *err)
 {
@@ -204,6 +216,8 @@ static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *r
 		ret->held = 0;
 		return ret->broken ? 0 : gn_trial_discard(ret, GN_TRIAL_INVALID, why.text);
 	}
+	if (!r && e->s->options.retest && !ret->broken)
+		return require_all_faults(e, ret);
 	return r || !e->s->metric || !e->is_complete ? r : metric_of_result(e->s, e->t, dir, e->db, ret, err);
 }
 

@@ -149,6 +149,9 @@ void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_resu
 		print_kinds("other faults with this effect", f->other_kinds, NULL, out);
 	gn_finding_print_repeats(o->subject, f, out);
 	fprintf(out, ": %s/%s.yaml\n", o->dir, f->name);
+	if (f->variations)
+		fprintf(out, "it fails in %u of %u %s; test a correction with gossipnet retest\n",
+			f->failed_variations, f->variations, gn_retest_runs_name(&o->subject->retest));
 	if (f->has_report)
 		fprintf(out, "report: %s/%s/report.html\n", o->dir, f->name);
 }

@@ -10,6 +10,15 @@ int gn_finding_save(const struct gn_hunt_options *o, const struct gn_finding *f,
 /* Write that file and a README to the result directory of @f, and name the broken property in its run.db. */
 int gn_finding_describe(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err);
 
+/* Write README.md to the failed result in @dir. Outside virtual time, "gossipnet @command" reproduces it. */
+int gn_bug_report_save(const char *dir, const char *command, const struct gn_retest_plan *plan,
+		       struct gn_err *err);
+
+static inline const char *gn_retest_runs_name(const struct gn_retest_plan *plan)
+{
+	return plan->time == GN_RETEST_REAL ? "repeats" : "variations of the seed and the times";
+}
+
 /* Log what the probe has measured, and the times that follow from it. */
 void gn_hunt_announce_pace(const struct gn_space *s, const struct gn_hunt_probe *probe);
 

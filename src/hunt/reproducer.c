@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes what a user needs to reproduce a finding: its topology file, a README, and a label in its run.db. */
 #include "hunt/output.h"
+#include "hunt/variation.h"
 #include "live/roles/start.h"
 #include "live/uml/virtual_kernel.h"
 #include "store/reader.h"
@@ -30,27 +31,54 @@ static const char *replay_command(const struct gn_hunt_options *o, const struct 
 	return needs_trust ? "run --trust" : "run";
 }
 
+static gn_dur duration_of(const struct gn_finding *f)
+{
+	return f->shrunk.duration - f->shrunk.cut + f->outcome.extended;
+}
+
+static char *text_of(const struct gn_hunt_options *o, const struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(o->space, &f->shrunk.faults);
+
+	return gn_trial_text(o->subject, &(struct gn_trial){ f->shrunk.seed, duration_of(f), faults,
+							     .has_real_disks = f->shrunk.has_real_disks });
+}
+
+static struct gn_retest_plan retest_of(const struct gn_hunt_options *o, const struct gn_finding *f)
+{
+	GN_CLEANUP(gn_free_p) char *text = text_of(o, f);
+	struct gn_retest_plan p = o->subject->retest;
+	const bool is_repeated = p.time == GN_RETEST_REAL && !f->is_unfinished;
+
+	p.property = gn_property_label(o->subject, f->property);
+	p.failed = is_repeated ? f->failures : f->failed_variations;
+	p.of = is_repeated ? f->repeats : f->variations;
+	p.digest = gn_variation_digest(&p, text);
+	return p;
+}
+
 static int write_finding(const void *context, FILE *out, struct gn_err *err GN_UNUSED)
 {
 	const struct finding_file *file = context;
 	const struct gn_subject *s = file->o->subject;
 	const struct gn_finding *f = file->f;
-	GN_CLEANUP(gn_free_p) char *faults = gn_space_format(file->o->space, &f->shrunk.faults);
-	const struct gn_trial trial = { .seed = f->shrunk.seed,
-					.duration = f->shrunk.duration - f->shrunk.cut + f->outcome.extended,
-					.faults = faults,
-					.has_real_disks = f->shrunk.has_real_disks };
-	GN_CLEANUP(gn_free_p) char *text = gn_trial_text(s, &trial);
+	GN_CLEANUP(gn_free_p) char *text = text_of(file->o, f), *retest = NULL;
 
+	if (f->property != GN_NONE) {
+		const struct gn_retest_plan plan = retest_of(file->o, f);
+
+		retest = gn_retest_plan_text(&plan);
+	}
 	fputs("# In a hunt, this schedule ", out);
 	gn_finding_print_claim(s, f, out);
 	fputs(".\n", out);
 	gn_finding_print_reason(s, f, "# Found", out);
-	if (trial.duration > file->o->space->duration && f->property != GN_NONE &&
+	if (duration_of(f) > file->o->space->duration && f->property != GN_NONE &&
 	    f->property != s->command && s->properties[f->property].is_eventual)
 		fputs("# The duration is extended to show that the cluster is not merely slow to recover.\n",
 		      out);
-	fprintf(out, "#   gossipnet %s %s.yaml\n%s", replay_command(file->o, f), f->name, text);
+	fprintf(out, "#   gossipnet %s %s.yaml\n%s%s", replay_command(file->o, f), f->name, retest ?: "",
+		text);
 	return 0;
 }
 
@@ -120,9 +148,6 @@ static int name_property(const struct gn_hunt_options *o, const struct gn_findin
 	const struct gn_subject *s = o->subject;
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s/run.db", o->dir, f->name);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	const char *title = f->property < s->first_check
-				    ? s->properties[f->property].name
-				    : s->topology->checks[f->property - s->first_check].title;
 	struct gn_string text;
 
 	gn_finding_print_repeats(s, f, gn_string_begin(&text));
@@ -132,8 +157,11 @@ static int name_property(const struct gn_hunt_options *o, const struct gn_findin
 		return gn_db_error(db, err);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0,
 			  NULL); /* a worker may have written the file */
-	return gn_db_execute(db, "REPLACE INTO meta VALUES('finding', ?), ('finding_repeats', ?)",
-			     GN_ROW(gn_text(title), gn_text(repeats)), err);
+	return gn_db_execute(
+		db,
+		"REPLACE INTO meta VALUES('finding', ?), ('finding_repeats', ?), ('finding_duration_ns', ?)",
+		GN_ROW(gn_text(gn_property_label(s, f->property)), gn_text(repeats), gn_ns(duration_of(f))),
+		err);
 }
 
 int gn_finding_describe(const struct gn_hunt_options *o, const struct gn_finding *f, struct gn_err *err)
@@ -143,5 +171,11 @@ int gn_finding_describe(const struct gn_hunt_options *o, const struct gn_finding
 	const struct finding_file file = { o, f };
 	const int r = gn_save(copy, write_finding, &file, err) ?: gn_save(readme, write_readme, &file, err);
 
-	return r || f->property == GN_NONE ? r : name_property(o, f, err);
+	if (r || f->property == GN_NONE)
+		return r;
+	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/%s", o->dir, f->name);
+	GN_CLEANUP(gn_free_p) char *command = gn_format("%s %s.yaml", replay_command(o, f), f->name);
+	const struct gn_retest_plan plan = retest_of(o, f);
+
+	return name_property(o, f, err) ?: gn_retest_plan_store(&plan, dir, err) ?: gn_bug_report_save(dir, command, &plan, err);
 }

@@ -112,6 +112,8 @@ static int simulate(struct simulated_trial *j)
 
 		gn_trial_judge(&j->outcome, j->s->first_check + i, judged, why.text);
 	}
+	if (j->s->options.retest && !j->outcome.broken && *result.missed.text)
+		return gn_trial_discard(&j->outcome, GN_TRIAL_INVALID, result.missed.text);
 	if (j->s->metric)
 		metric_of_simulation(j->s, t, &result, &j->outcome);
 	return 0;

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "config/units.h"
+#include "hunt/variation.h"
 #include "live/environment/environment.h"
 #include "live/node/container/container.h"
 #include "live/roles/start.h"
+#include "live/uml/virtual_kernel.h"
 #include "metrics/evidence.h"
 #include "topo/client.h"
 #include "topo/hunt.h"
@@ -209,7 +211,11 @@ static int derive_topology(struct gn_subject *s, const struct gn_topology *t, st
 		return gn_diag_first_error(&diag, err);
 	if (root)
 		strip_root(tree, root);
-	add_defaults(&reader, tree, t);
+	if (!s->options.retest)
+		add_defaults(&reader, tree, t);
+	else if (t->until_done &&
+		 !gn_yaml_get(tree, "until")) /* a trial's duration would change the default */
+		gn_yaml_set(&reader, tree, "until=done", 0);
 	GN_CLEANUP(gn_free_p) char *text = gn_yaml_emit(tree);
 	int r = gn_diag_first_error(&diag, err);
 
@@ -217,6 +223,9 @@ static int derive_topology(struct gn_subject *s, const struct gn_topology *t, st
 	if (r)
 		return r;
 	take(tree, "hunt");
+	if (s->options.retest)
+		take(tree, "capture");
+	take(tree, "retest");
 	take(tree, "seed");
 	take(tree, "duration");
 	struct gn_yaml *schedule = take(tree, "schedule");
@@ -232,9 +241,14 @@ static int derive_topology(struct gn_subject *s, const struct gn_topology *t, st
 
 uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt)
 {
-	const uint64_t numbers[] = { trial->seed,      trial->duration,
-				     trial->extension, trial->decisive,
-				     trial->probe,     attempt | (uint64_t)trial->has_real_disks << 32 };
+	const uint64_t numbers[] = {
+		trial->seed,
+		trial->duration,
+		trial->extension,
+		trial->decisive,
+		trial->probe,
+		attempt | (uint64_t)trial->has_real_disks << 32 | (uint64_t)trial->variation << 33
+	};
 
 	return gn_hash_bytes(gn_hash_bytes(GN_HASH_START, numbers, sizeof(numbers)), trial->faults,
 			     strlen(trial->faults));
@@ -246,12 +260,14 @@ char *gn_trial_text(const struct gn_subject *s, const struct gn_trial *trial)
 {
 	const char *faults = trial->faults ? trial->faults : "";
 	char duration[GN_UNIT_TEXT];
+	GN_CLEANUP(gn_free_p)
+	char *text = gn_format(
+		"%s%sseed: %" PRIu64 "\nduration: %s\n%s%s%s", trial->has_real_disks ? s->real_head : s->head,
+		trial->captures && !s->topology->capture ? CAPTURE : "", trial->seed,
+		gn_unit_format(GN_QUANTITY_DURATION, trial->duration + trial->extension, duration),
+		*s->entries || *faults ? "schedule:\n" : "", s->entries, faults);
 
-	return gn_format("%s%sseed: %" PRIu64 "\nduration: %s\n%s%s%s",
-			 trial->has_real_disks ? s->real_head : s->head,
-			 trial->captures && !s->topology->capture ? CAPTURE : "", trial->seed,
-			 gn_unit_format(GN_QUANTITY_DURATION, trial->duration + trial->extension, duration),
-			 *s->entries || *faults ? "schedule:\n" : "", s->entries, faults);
+	return trial->variation ? gn_variation_text(s, text, trial->variation) : gn_strdup(text);
 }
 
 int gn_trial_load(const struct gn_subject *s, const struct gn_trial *trial, struct gn_topology **ret,
@@ -301,7 +317,7 @@ static int list_properties(struct gn_subject *s, struct gn_err *err)
 						    .is_eventual = true };
 	const struct gn_topology *t = s->topology;
 
-	s->crash = t->hunt->ignored & GN_PROPERTY_CRASHES ? GN_NONE : add_property(s, crash);
+	s->crash = s->retest.ignores_crashes ? GN_NONE : add_property(s, crash);
 	s->command = t->n_commands ? add_property(s, command) : GN_NONE;
 	s->first_check = s->n_properties;
 	if (s->first_check + t->n_checks > GN_PROPERTIES_MAX)
@@ -312,6 +328,28 @@ static int list_properties(struct gn_subject *s, struct gn_err *err)
 	for (uint32_t i = 0; i < t->n_checks; i++)
 		add_property(s, property_of(&t->checks[i]));
 	return 0;
+}
+
+const char *gn_property_label(const struct gn_subject *s, uint32_t property)
+{
+	return property < s->first_check ? s->properties[property].name
+					 : s->topology->checks[property - s->first_check].title;
+}
+
+/* A correct program may exceed a limit of time or of errors if a fault lasts longer than the file allows. */
+static struct gn_retest_plan plan_retest(const struct gn_topology *t, const struct gn_subject_options *o)
+{
+	struct gn_retest_plan p = o->retest ? *o->retest : t->hunt->retest;
+
+	p.time = !o->live			   ? GN_RETEST_SIMULATED
+		 : gn_is_virtual_kernel(o->kernel) ? GN_RETEST_VIRTUAL
+						   : GN_RETEST_REAL;
+	if (!o->retest)
+		p.ignores_crashes = t->hunt->ignored & GN_PROPERTY_CRASHES;
+	p.lengthens &= !t->hunt->longest;
+	for (const struct gn_check *c = t->checks; c < t->checks + t->n_checks; c++)
+		p.lengthens &= c->kind->claim != GN_CLAIM_BOUND || gn_check_forbids_wrong_data(c);
+	return p;
 }
 
 /* Look up the metric that the options of @s name. Return: 0 or -EINVAL. */
@@ -350,7 +388,7 @@ static int load_images(const struct gn_subject *s, struct gn_err *err)
 int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options *o, struct gn_subject **ret,
 		   struct gn_err *err)
 {
-	if (t->until_done && !t->hunt->has_duration)
+	if (t->until_done && !t->hunt->has_duration && !o->retest)
 		return gn_fail(err, -EINVAL,
 			       "%s: a hunt needs runs of a fixed length; add the key \"duration\", or use "
 			       "--set duration=30s",
@@ -358,6 +396,7 @@ int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options 
 	struct gn_subject *s = gn_alloc(1, sizeof(*s));
 
 	s->options = *o;
+	s->retest = plan_retest(t, o);
 	/* The resolved topology already contains the effects of the other options. */
 	s->load = (struct gn_load_options){ .file = o->load.file ? o->load.file : "topology.yaml",
 					    .root = o->load.root,

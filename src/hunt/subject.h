@@ -8,6 +8,7 @@
 
 #include "metrics/metrics.h"
 #include "topo/check.h"
+#include "topo/hunt.h"
 #include "topo/load/load.h"
 
 enum { GN_PROPERTIES_MAX = 64 };
@@ -35,6 +36,8 @@ struct gn_subject_options {
 	const char *metric;	     /* the value of --maximize, or NULL */
 	const char *kernel, *shaper; /* these and @trust are as in struct gn_live_options */
 	bool trust;
+	/* If not NULL, the topology is a finding: it gets no default checks, and needs all of its faults. */
+	const struct gn_retest_plan *retest;
 	/* The options with which the topology was loaded. Trials use its hooks and its root directory. */
 	struct gn_load_options load;
 };
@@ -48,6 +51,7 @@ struct gn_subject {
 	uint32_t n_properties;
 	const char *metric_title; /* such as "longest outage"; NULL without a metric */
 	bool metric_is_time;
+	struct gn_retest_plan retest; /* in a hunt, what its findings have in common */
 
 	/* The remaining members are for the code that loads and judges trials. */
 	struct gn_load_options load; /* for the texts of the subject and its trials */
@@ -82,9 +86,13 @@ struct gn_trial {
 	bool has_real_disks; /* the trial uses gn_subject.real_head; only on this machine */
 	bool captures;	     /* packets, if possible; only on this machine */
 	gn_dur probe; /* if not 0, the trial only measures the pace, and waits this long for a failover */
+	uint32_t variation;   /* see variation.h; 0 for none; only on this machine */
+	uint64_t may_be_slow; /* mask of properties; a trial that breaks only these is repeated with more time
+			       */
 };
 
-/* Return a hash of all that distinguishes the attempt @attempt of @trial, except for .keep and .captures. */
+/* Return a hash of all that distinguishes the attempt @attempt of @trial, except for .keep, .captures and
+ * .may_be_slow. */
 uint64_t gn_trial_key(const struct gn_trial *trial, uint32_t attempt);
 
 /* Return the trial as an ordinary topology file, which the caller frees. */
@@ -94,6 +102,9 @@ char *gn_trial_text(const struct gn_subject *s, const struct gn_trial *trial);
  * -EINVAL with the first diagnostic in @err, or -ENOMEM. */
 int gn_trial_load(const struct gn_subject *s, const struct gn_trial *trial, struct gn_topology **ret,
 		  struct gn_err *err);
+
+/* Return the name by which a result and the key `retest` refer to @property. */
+const char *gn_property_label(const struct gn_subject *s, uint32_t property);
 
 /* Return the index of the check of @t that demands @what of all clients or states, or GN_NONE. */
 uint32_t gn_find_eventual(const struct gn_topology *t, enum gn_eventual what);

@@ -78,6 +78,17 @@ static int trial_emulate(struct gn_watch *w, struct gn_trial_outcome *ret, struc
 	return gn_watch_judge(db, w, ret, err);
 }
 
+enum { REMOVE_TRIES = 100, REMOVE_WAIT_US = 10000 };
+
+void gn_trial_remove_files(const char *path)
+{
+	gn_tree_remove(path);
+	for (int i = 0; i < REMOVE_TRIES && !access(path, F_OK); i++) {
+		usleep(REMOVE_WAIT_US);
+		gn_tree_remove(path);
+	}
+}
+
 enum { NODE_DATA_MAX = 16 << 20 }; /* more is too large for a bug report */
 
 static int emulate(const struct gn_subject *s, struct gn_trial trial, const char *dir,
@@ -123,6 +134,13 @@ int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const
 
 		plain.captures = false;
 		return gn_trial_run(s, &plain, scratch, ret, err);
+	}
+	if (!r && ret->broken && !(ret->broken & ~trial->may_be_slow)) {
+		struct gn_trial patient = *trial;
+
+		patient.may_be_slow = 0;
+		patient.duration = GN_MIN(3 * trial->duration + 30 * GN_SEC, GN_RUN_MAX);
+		return gn_trial_run(s, &patient, scratch, ret, err);
 	}
 	if (live && !trial->keep)
 		gn_tree_remove(dir);

@@ -58,6 +58,9 @@ int gn_trial_fail(const struct gn_trial *trial, int code, const char *why, struc
 int gn_trial_run(const struct gn_subject *s, const struct gn_trial *trial, const char *scratch,
 		 struct gn_trial_outcome *ret, struct gn_err *err);
 
+/* Remove the directory of a killed trial, whose processes may still create files for a moment. */
+void gn_trial_remove_files(const char *path);
+
 /* Record the @result of @property, which may be GN_NONE. @reason is unused if the property held. */
 void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
 		    const char *reason);

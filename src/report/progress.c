@@ -96,7 +96,7 @@ static void compose(struct line *l, const struct gn_status *s)
 	part(l, "%s", s->phase);
 	if (!strcmp(s->phase, "running") || !strcmp(s->phase, "simulating"))
 		running_parts(l, s);
-	else if (gn_has_word("studying hunting shrinking repeating", s->phase))
+	else if (gn_has_word("studying hunting shrinking repeating retesting", s->phase))
 		studying_parts(l, s);
 	else if (s->total && !strcmp(s->phase, "starting"))
 		part(l, ", %" PRIu32 " of %" PRIu32 " nodes ready", s->done, s->total);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The plan of the `hunt:` block. Only `gossipnet hunt` acts on it. */
+/* The plans of the blocks `hunt:` and `retest:`. Only the commands of those names act on them. */
 #pragma once
 
 #include "topo/names.h"
@@ -19,6 +19,16 @@ enum gn_default_property {
 
 #define GN_HUNT_MINORITY UINT32_MAX
 
+enum gn_retest_time { GN_RETEST_VIRTUAL, GN_RETEST_REAL, GN_RETEST_SIMULATED };
+
+struct gn_retest_plan {
+	const char *property; /* NULL unless the topology is a finding */
+	enum gn_retest_time time;
+	uint32_t vary_ppm;
+	bool lengthens, ignores_crashes;
+	uint32_t failed, of, digest; /* the measurement of the broken program; @of is 0 without one */
+};
+
 /* A member is 0 if the file does not set its key, except for @max_faults, @openings and @after. */
 struct gn_hunt_plan {
 	uint32_t kinds, except;	       /* masks with the bit 1 << kind; see config/hunt_keys.h */
@@ -36,4 +46,5 @@ struct gn_hunt_plan {
 	bool has_duration;     /* the topology sets `duration` */
 	bool has_seeded_links; /* another seed may give the topology other links or classes */
 	const char *place;     /* of the block, or else of the file, as "FILE:LINE:COL" */
+	struct gn_retest_plan retest;
 };

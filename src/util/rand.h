@@ -22,15 +22,16 @@ enum gn_rand_stream {
 		3,	   /* the gossip protocol's timer phase and peer choices; one per node and restart */
 	GN_RAND_NETEM = 4, /* one per link direction */
 	GN_RAND_SCHEDULE = 5,
-	GN_RAND_RESAMPLE = 6,  /* bootstrap resampling in a study */
-	GN_RAND_ORIGIN = 7,    /* choice of the nodes that publish events */
-	GN_RAND_SELECTOR = 8,  /* choice of the nodes that a selector in the schedule stands for */
-	GN_RAND_CLASS = 12,    /* division of a group into classes; one per entry of `nodes:` */
-	GN_RAND_HUNT = 20,     /* the faults of a hunt; one per run */
-	GN_RAND_MUTATION = 21, /* the search for a worst case; one per run */
-	GN_RAND_WORKLOAD = 22, /* the operation and key of a client's request; one per request */
-	GN_RAND_DISK = 23,     /* the errors of a disk, and the damage to its files */
-	GN_RAND_START = 24,    /* the delay of a program in virtual time; one per node and restart */
+	GN_RAND_RESAMPLE = 6,	/* bootstrap resampling in a study */
+	GN_RAND_ORIGIN = 7,	/* choice of the nodes that publish events */
+	GN_RAND_SELECTOR = 8,	/* choice of the nodes that a selector in the schedule stands for */
+	GN_RAND_CLASS = 12,	/* division of a group into classes; one per entry of `nodes:` */
+	GN_RAND_HUNT = 20,	/* the faults of a hunt; one per run */
+	GN_RAND_MUTATION = 21,	/* the search for a worst case; one per run */
+	GN_RAND_WORKLOAD = 22,	/* the operation and key of a client's request; one per request */
+	GN_RAND_DISK = 23,	/* the errors of a disk, and the damage to its files */
+	GN_RAND_START = 24,	/* the delay of a program in virtual time; one per node and restart */
+	GN_RAND_VARIATION = 30, /* the times of a finding's schedule; one per variation */
 };
 
 /* Initialize the generator for (@seed, @stream, @index). Different triples give unrelated sequences. */

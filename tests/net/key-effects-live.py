@@ -872,7 +872,7 @@ def keys_of(schema, path=""):
     for name, inner in schema.get("$defs", {}).items():
         yield from keys_of(inner, name + ".")
     for name, inner in schema.get("properties", {}).items():
-        if "Only for gossipnet hunt" in inner.get("description", ""):
+        if "Only for gossipnet " in inner.get("description", ""):
             continue
         if "description" in inner and not inner["description"].endswith("Only for the simulator"):
             yield path + name

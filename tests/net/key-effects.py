@@ -307,7 +307,7 @@ def keys_of(schema, path=""):
         description = inner.get("description")
         if description is None:  # a protocol's parameter, which the same code reads in both kinds of run
             continue
-        if "Only for gossipnet hunt" in description:  # tests/unit/hunt/space_test.c tests these keys
+        if "Only for gossipnet " in description:  # the tests of hunt and retest cover these keys
             continue
         yield path + name, description
         # tests/cli/eventually.py tests the one check that the simulator evaluates.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the block `hunt:`, which limits the kinds, triggers, targets and times of the faults that a hunt
- * draws. */
+ * draws, and the block `retest:`. */
 
 #include <string.h>
 
@@ -107,6 +107,24 @@ static bool has_seeded_links(const struct gn_raw_topology *raw)
 	return seeded;
 }
 
+static void read_retest(struct gn_planning *p, struct gn_retest_plan *ret)
+{
+	const struct gn_raw_retest *raw = p->raw->retest.items;
+
+	if (!raw)
+		return;
+	*ret = (struct gn_retest_plan){ .property = raw->property.at ? raw->property.text : NULL,
+					.time = (enum gn_retest_time)raw->time.number,
+					.vary_ppm = (uint32_t)raw->vary.number,
+					.lengthens = raw->lengthen.number,
+					.ignores_crashes = raw->ignore_crashes.number,
+					.failed = (uint32_t)raw->failed.number,
+					.of = (uint32_t)raw->of.number,
+					.digest = (uint32_t)raw->digest.number };
+	if (ret->failed > ret->of && !raw->of.bad)
+		gn_value_error(p, raw->failed.at, "\"failed\" must be at most \"of\" (%u)", ret->of);
+}
+
 int gn_planning_hunt(struct gn_planning *p)
 {
 	static const struct gn_raw_hunt invalid;
@@ -136,5 +154,6 @@ int gn_planning_hunt(struct gn_planning *p)
 		gn_value_error(p, raw->longest.at, "\"longest\" must be at least \"shortest\" (%s)",
 			       raw->shortest.at->text);
 	read_targets(p, &raw->targets, h);
+	read_retest(p, &h->retest);
 	return 0;
 }
