@@ -114,6 +114,8 @@ struct gn_command_row {
 	    "output at capture trust no-report", 1, 1) \
 	ROW(retest, RUN, "retest", "FINDING", "run a finding or a failed result as a regression test", \
 	    "output set runs cores shaper trust", 1, 1) \
+	ROW(pack, RUN, "pack", "RUN", "put a run in virtual time and its files into an archive that replays elsewhere", \
+	    "output with", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
 	    "output set kernel shaper no-report json", 2, 2) \
 	ROW(cache, RUN, "cache", "[clear | add IMAGE]", "list or remove cached simulation results and images", \

@@ -3,8 +3,26 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config/yaml.h"
+#include "config/relocation.h"
 #include "util/text.h"
+
+static struct {
+	const char *(*locate)(const void *context, const char *path);
+	const void *context;
+} relocation;
+
+void gn_yaml_relocate(const char *(*locate)(const void *context, const char *path), const void *context)
+{
+	relocation.locate = locate;
+	relocation.context = context;
+}
+
+const char *gn_yaml_relocated(const struct gn_yaml *written)
+{
+	return relocation.locate && written && written->text && *written->text == '/'
+		       ? relocation.locate(relocation.context, written->text)
+		       : NULL;
+}
 
 static char *relative_to(const char *includer, const char *path)
 {
@@ -25,7 +43,8 @@ char *gn_yaml_resolve_path(const struct gn_diagnostics *r, const struct gn_yaml 
 
 const char *gn_yaml_path(struct gn_yaml_reader *r, const struct gn_yaml *written)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_yaml_resolve_path(r->diag, written);
+	GN_CLEANUP(gn_free_p)
+	char *path = gn_strdup(gn_yaml_relocated(written)) ?: gn_yaml_resolve_path(r->diag, written);
 
 	return gn_arena_copy(r->arena, path, strlen(path));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads tar archives. One reader decompresses and a second one parses, so that the bytes in between can be
- * counted and hashed. */
+/* Reads and writes tar archives. One reader decompresses and a second one parses, so that the bytes in
+ * between can be counted and hashed. */
 #include "image/tar.h"
 
 #include <archive.h>
@@ -20,7 +20,10 @@
 	F(archive_filter_bytes) F(archive_read_append_filter) F(archive_read_data_block) \
 	F(archive_read_data_skip) F(archive_read_free) F(archive_read_new) F(archive_read_next_header) \
 	F(archive_read_open) F(archive_read_support_format_empty) F(archive_read_support_format_raw) \
-	F(archive_read_support_format_tar)
+	F(archive_read_support_format_tar) F(archive_entry_copy_stat) F(archive_entry_free) \
+	F(archive_entry_new) F(archive_entry_set_pathname) F(archive_errno) F(archive_write_add_filter) \
+	F(archive_write_close) F(archive_write_data) F(archive_write_free) F(archive_write_header) \
+	F(archive_write_new) F(archive_write_open_fd) F(archive_write_set_format_gnutar)
 /* clang-format on */
 
 static struct {
@@ -212,17 +215,75 @@ int gn_tar_extract(struct gn_tar *t, int fd, struct gn_err *err)
 		if (offset < 0 || offset > size)
 			return gn_fail(err, -EBADMSG, "not a valid tar archive (data outside a sparse file)");
 		if ((offset != end && lseek(fd, start + offset, SEEK_SET) < 0) || gn_write_all(fd, block, n))
-			return gn_fail(err, -errno, "cannot write to the cache: %m");
+			return gn_fail(err, -errno, "cannot write the unpacked file: %m");
 		end = offset + (la_int64_t)n;
 	}
 	if (r != ARCHIVE_EOF)
 		return fail(t, t->parser, err);
 	return end == size || !ftruncate(fd, start + size)
 		       ? 0
-		       : gn_fail(err, -errno, "cannot write to the cache: %m");
+		       : gn_fail(err, -errno, "cannot write the unpacked file: %m");
 }
 
 bool gn_tar_next_xattr(struct gn_tar *t, const char **ret_name, const void **ret_value, size_t *ret_size)
 {
 	return lib.archive_entry_xattr_next(t->entry, ret_name, ret_value, ret_size) == ARCHIVE_OK;
+}
+
+/* ---- writing ---- */
+
+static int fail_to_write(struct archive *a, struct gn_err *err)
+{
+	return gn_fail(err, -EIO, "cannot write the archive: %s (%s)",
+		       lib.archive_error_string(a) ?: "failure", strerror(lib.archive_errno(a)));
+}
+
+int gn_tar_create(int fd, const char *name, struct archive **ret, struct gn_err *err)
+{
+	const int r = gn_tar_load(err), filter = gn_ends_with(name, "gz")    ? ARCHIVE_FILTER_GZIP
+						 : gn_ends_with(name, "xz")  ? ARCHIVE_FILTER_XZ
+						 : gn_ends_with(name, "zst") ? ARCHIVE_FILTER_ZSTD
+									     : ARCHIVE_FILTER_NONE;
+
+	if (r)
+		return r;
+	if (!(*ret = lib.archive_write_new()))
+		gn_out_of_memory();
+	lib.archive_write_set_format_gnutar(*ret);
+	return lib.archive_write_add_filter(*ret, filter) || lib.archive_write_open_fd(*ret, fd)
+		       ? fail_to_write(*ret, err)
+		       : 0;
+}
+
+int gn_tar_add(struct archive *a, const char *name, int fd, struct gn_err *err)
+{
+	struct archive_entry *e = lib.archive_entry_new();
+	struct stat st = { 0 };
+	char block[1 << 16];
+
+	if (!e)
+		gn_out_of_memory();
+	fstat(fd, &st);
+	st.st_uid = st.st_gid = 0;
+	lib.archive_entry_copy_stat(e, &st);
+	lib.archive_entry_set_pathname(e, name);
+	bool ok = lib.archive_write_header(a, e) >= ARCHIVE_WARN;
+
+	lib.archive_entry_free(e);
+	for (off_t at = 0, n; ok && at < st.st_size; at += n) {
+		if ((n = pread(fd, block, sizeof(block), at)) <= 0 || at + n > st.st_size)
+			return gn_fail(err, -EIO, "cannot read %s: %s", name,
+				       n < 0 ? strerror(errno) : "it is changing");
+		ok = lib.archive_write_data(a, block, (size_t)n) == n;
+	}
+	return ok ? 0 : fail_to_write(a, err);
+}
+
+int gn_tar_finish(struct archive *a, int r, struct gn_err *err)
+{
+	if (!r && lib.archive_write_close(a))
+		r = fail_to_write(a, err);
+	if (a)
+		lib.archive_write_free(a);
+	return r;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads a tar archive, plain or compressed with gzip, zstd, xz or bzip2, through libarchive. */
+/* Reads or writes a tar archive, plain or compressed with gzip, zstd, xz or bzip2, through libarchive. */
 #pragma once
 
 #include <sys/stat.h>
@@ -31,6 +31,7 @@ struct gn_tar_options {
 	int copy;	/* receives the uncompressed bytes if the archive is compressed; or -1 */
 };
 
+struct archive;
 struct gn_tar;
 
 /* Load libarchive; call this function first. Return: 0, -ELIBACC, or -ENOTSUP in a build without it. */
@@ -49,3 +50,13 @@ int gn_tar_extract(struct gn_tar *tar, int fd, struct gn_err *err);
 
 /* Get the next extended attribute of the current entry. Return: false after the last one. */
 bool gn_tar_next_xattr(struct gn_tar *tar, const char **ret_name, const void **ret_value, size_t *ret_size);
+
+/* Begin an archive in @fd, compressed as the end of its @name says. Call gn_tar_finish() even after a
+ * failure. */
+int gn_tar_create(int fd, const char *name, struct archive **ret, struct gn_err *err);
+
+/* Add the regular file @fd as the entry @name. */
+int gn_tar_add(struct archive *a, const char *name, int fd, struct gn_err *err);
+
+/* Complete and free @a. Return: the caller's result so far, @r, or else 0 or -EIO. */
+int gn_tar_finish(struct archive *a, int r, struct gn_err *err);

@@ -5,7 +5,7 @@
 int gn_tar_load(struct gn_err *err)
 {
 	return gn_fail(err, -ENOTSUP,
-		       "this gossipnet was built without libarchive, which unpacks images; "
+		       "this gossipnet was built without libarchive, which unpacks images and archives; "
 		       "install libarchive-dev and run make again");
 }
 
@@ -26,4 +26,20 @@ bool gn_tar_next_xattr(struct gn_tar *tar GN_UNUSED, const char **ret_name GN_UN
 		       const void **ret_value GN_UNUSED, size_t *ret_size GN_UNUSED)
 {
 	return false;
+}
+
+int gn_tar_create(int fd GN_UNUSED, const char *name GN_UNUSED, struct archive **ret GN_UNUSED,
+		  struct gn_err *err)
+{
+	return gn_tar_load(err);
+}
+
+int gn_tar_add(struct archive *a GN_UNUSED, const char *name GN_UNUSED, int fd GN_UNUSED, struct gn_err *err)
+{
+	return gn_tar_load(err);
+}
+
+int gn_tar_finish(struct archive *a GN_UNUSED, int r, struct gn_err *err GN_UNUSED)
+{
+	return r;
 }

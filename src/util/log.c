@@ -2,6 +2,7 @@
 #include "util/log.h"
 
 #include <stdarg.h>
+#include <string.h>
 
 static enum gn_log_level log_level = GN_LOG_INFO;
 static int log_file = -1;
@@ -40,6 +41,11 @@ void gn_log(enum gn_log_level level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
+	/* A message may quote a file of a stranger, whose escape sequences must not reach the terminal. */
+	for (char *c = line; *c; c++)
+		if ((*c > 0 && *c < ' ' && *c != '\n' && *c != '\t') ||
+		    (*c == '\xc2' && (c[1] & 0xe0) == 0x80))
+			memset(c, '?', *c == '\xc2' ? 2 : 1);
 	if (diversion && diversion(diversion_context, level, line))
 		return;
 	if (level <= log_level)

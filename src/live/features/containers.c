@@ -2,7 +2,6 @@
 /* The steps of containers in a live run, and their rows in run.db. live/node/container implements them. */
 #include <string.h>
 
-#include "image/cache.h"
 #include "live/node/container/container.h"
 #include "live/phases/emulation.h"
 #include "live/uml/vm.h"
@@ -26,11 +25,7 @@ static int load_images(struct gn_feature *f, struct gn_feature_opening *o, struc
 
 static int hand_over(struct gn_feature *f, const char *result, struct gn_err *err)
 {
-	GN_CLEANUP(gn_image_cache_close) struct gn_image_cache cache = { .dir = -1 };
-	const int r = gn_image_cache_open(&cache, true, err) ?: gn_vm_check_path(cache.path, err);
-
-	return r < 0 ? gn_wrap(err, r, "the image cache (XDG_CACHE_HOME)")
-		     : gn_containers_hand_over(f->t, result, cache.path, err);
+	return gn_containers_hand_over(f->t, result, gn_vm_check_path, err);
 }
 
 static int enter_guest(struct gn_feature *f, const char *result, struct gn_err *err)

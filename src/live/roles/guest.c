@@ -19,6 +19,7 @@
 #include "store/reader.h"
 #include "topo/load/load.h"
 #include "util/log.h"
+#include "util/sysctl.h"
 
 #define JOB_TIMEOUT   (30 * GN_SEC)
 #define DRAIN_TIMEOUT (5 * GN_SEC)
@@ -358,6 +359,8 @@ static void send_done(struct guest *g, int status, uint32_t failed_node)
 	struct gn_err busiest = { "" };
 	struct gn_pack p;
 
+	if (g->job.environment.has_virtual_time)
+		gn_sysctl_write("/sys/module/files/parameters/save", "1"); /* see live/uml/inputs.h */
 	sync(); /* the host reads run.db as soon as it receives DONE */
 	if (g->job.environment.has_virtual_time)
 		gn_virtual_kernel_busiest(&busiest);

@@ -15,6 +15,7 @@
 #include "live/node/program/process.h"
 #include "live/process/cgroups.h"
 #include "live/shaper/tap.h"
+#include "live/uml/inputs.h"
 #include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
 #include "store/store.h"
@@ -33,7 +34,8 @@ enum { HANG_FACTOR = 10 }; /* other load can slow down a healthy guest several t
 
 struct guest_run {
 	struct gn_run *run;
-	const char *db; /* the path of run.db */
+	const char *db;	    /* the path of run.db */
+	const char *inputs; /* and that of the inputs, in virtual time */
 	struct gn_vm *vm;
 	struct gn_channel *channel;    /* owned by @vm */
 	struct gn_program_user user;   /* of programs that name none; root gives each node its own user */
@@ -304,6 +306,7 @@ static int choose_users(struct guest_run *g, struct gn_err *err)
 	const struct gn_topology *t = g->run->topology;
 
 	g->user = gn_invoking_user();
+	sscanf(gn_inputs_fact(g->run->inputs, "user"), "%u:%u", &g->user.uid, &g->user.gid);
 	for (uint32_t v = 0; !geteuid() && v < t->n_nodes; v++) {
 		const struct gn_program *program = t->nodes[v].program;
 		struct gn_program_user u;
@@ -354,19 +357,22 @@ static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p)
 	char *trace = g->run->trace ? gn_format("%s/%s", g->run->dir.path, g->run->trace) : NULL;
-	struct gn_vm_options vo = { .argument = "guest",
-				    .has_virtual_time = g->run->environment.has_virtual_time,
-				    .release = g->run->kernel_release,
-				    .seed = g->run->topology->seed,
-				    .trace = trace,
-				    .nodes = g->run->topology->n_nodes,
-				    .programs = programs_of(g->run->topology),
-				    .own_memory = own_memory(g->run->topology),
-				    .limits = memory_limits(g->run->topology),
-				    .disk_dir =
-					    gn_needs_node_dirs(g->run->topology) ? g->run->dir.path : NULL,
-				    .uid = g->writer.uid,
-				    .gid = g->writer.gid };
+	struct gn_vm_options vo = {
+		.argument = "guest",
+		.has_virtual_time = g->run->environment.has_virtual_time,
+		.release = g->run->kernel_release,
+		.seed = g->run->topology->seed,
+		.trace = trace,
+		.inputs = g->inputs,
+		.program = g->run->inputs ? gn_inputs_fact(g->run->inputs, "gossipnet") : NULL,
+		.nodes = g->run->topology->n_nodes,
+		.programs = programs_of(g->run->topology),
+		.own_memory = own_memory(g->run->topology),
+		.limits = memory_limits(g->run->topology),
+		.disk_dir = gn_needs_node_dirs(g->run->topology) ? g->run->dir.path : NULL,
+		.uid = g->writer.uid,
+		.gid = g->writer.gid
+	};
 	struct gn_status booting = { .phase = "booting" };
 
 	GN_FEATURES_DO(g->run->features, size_guest, &vo);
@@ -405,15 +411,24 @@ static int check_paths(const struct gn_run *run, struct gn_err *err)
 int gn_run_in_guest(struct gn_run *run, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", run->dir.path);
-	struct guest_run g = { run, db, .guard = -1, .signals = GN_SIGNALS_NONE, .end_by = GN_NEVER };
+	GN_CLEANUP(gn_free_p)
+	char *inputs =
+		run->environment.has_virtual_time ? gn_format("%s/" GN_INPUTS_FILE, run->dir.path) : NULL;
+	struct guest_run g = { run, db, inputs, .guard = -1, .signals = GN_SIGNALS_NONE, .end_by = GN_NEVER };
 	int r = check_paths(run, err);
 
 	if (r == 0)
 		r = choose_users(&g, err);
 	if (r == 0)
 		r = gn_signals_open(&g.signals, err);
+	if (r == 0 && inputs)
+		r = gn_inputs_write(run->inputs, run->dir.path, err);
 	if (r == 0)
 		r = boot_and_loop(&g, err);
+	if (r == 0 && inputs)
+		r = gn_inputs_complete(run->topology, run->inputs, run->dir.path, err);
+	if (r < 0 && inputs)
+		unlink(inputs);
 	restore_owner(&g);
 	release_database(&g);
 	gn_signals_close(&g.signals);

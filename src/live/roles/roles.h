@@ -28,6 +28,7 @@ struct gn_run {
 	struct gn_result_options wanted;
 	struct gn_run_control *parent_control; /* or NULL */
 	struct gn_replay_options replay;
+	const struct gn_inputs *inputs;
 	const char *kernel_release, *trace; /* as in struct gn_live_options */
 	FILE *notify;			    /* stream that is notified when run.db exists, or NULL */
 	bool has_database;		    /* run.db exists */

@@ -12,6 +12,7 @@
 #include "live/net/rstp.h"
 #include "live/process/cgroups.h"
 #include "live/roles/roles.h"
+#include "live/uml/inputs.h"
 #include "store/node_data.h"
 #include "topo/ethernet.h"
 #include "topo/load/load.h"
@@ -212,6 +213,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 			      .replay = o->replay,
 			      .kernel_release = o->kernel_release,
 			      .trace = o->trace,
+			      .inputs = o->inputs,
 			      .notify = o->notify,
 			      .agents = o->agents,
 			      .test = o->test,
@@ -223,7 +225,9 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		gn_log(GN_LOG_WARNING, "%s", gn_ignored_key_warning(t, GN_BACKEND_LIVE, i));
 	if (r == 0 && !o->trust)
 		r = gn_live_check_trust(t, err);
-	if (r == 0)
+	if (r == 0 && *gn_inputs_fact(o->inputs, "archive")) /* which has the packages */
+		r = gn_environment_choose(t, o->kernel, o->shaper, &run.environment, err);
+	else if (r == 0)
 		r = o->agents ? prepare_coordinator(&run, err)
 			      : gn_live_prepare(t, o->kernel, o->shaper, &run.environment, err);
 	if (r == 0)

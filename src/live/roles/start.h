@@ -35,6 +35,7 @@ struct gn_live_options {
 	struct gn_replay_options replay; /* only in virtual time, like the next two */
 	const char *kernel_release;	 /* as for gn_virtual_kernel_find() */
 	const char *trace; /* a file in the result directory that lists the system calls, or NULL */
+	const struct gn_inputs *inputs; /* what a replay sees in place of the machine's files, or NULL */
 	/* With @agents: called with the result directory once it exists. May be NULL. */
 	void (*on_directory)(void *context, const char *path);
 	void *context;

@@ -223,11 +223,13 @@ static int choose_memory(const struct gn_vm_options *o, uint64_t *ret_mib, const
 }
 
 /* Build the init= argument for the kernel command line, with the program's path in double quotes. */
-static int program_path(const char *program, char **ret, struct gn_err *err)
+static int program_path(const struct gn_vm_options *o, char **ret, struct gn_err *err)
 {
 	/* The kernel command line is limited to 4096 bytes. */
 	enum { LONGEST = 3000 };
-	GN_CLEANUP(gn_free_p) char *path = realpath(program ? program : "/proc/self/exe", NULL);
+	GN_CLEANUP(gn_free_p)
+	char *path = o->inputs && o->program ? gn_strdup(o->program)
+					     : realpath(o->program ?: "/proc/self/exe", NULL);
 
 	if (!path)
 		return gn_fail(err, -errno, "cannot find the gossipnet executable: %m");
@@ -260,12 +262,14 @@ static char *own_arguments(const struct gn_vm_options *o, bool has_file)
 {
 	if (o->has_virtual_time)
 		return gn_format(
+			"rootfstype=inputfs "
 			"fb_tunnels=none time-travel=inf-cpu time-travel-start=%lld000000000 virtual_time.seed=%llu "
 			"virtual_time.trace=%d virtual_time.limit=%u",
 			(long long)o->start_date, (unsigned long long)o->seed, has_file ? 4 : 0,
 			(unsigned)(o->limit / GN_SEC));
 	/* Skip the slowest steps of the boot: 512 BSD terminals, and a benchmark for Btrfs. */
 	return gn_format(
+		"rootfstype=hostfs rootflags=/ "
 		"pty.legacy_count=0 initcall_blacklist=raid6_select_algo,init_btrfs_fs ssl=null ssl0=fd:3%s",
 		has_file ? " ubd0=/proc/self/fd/4" : "");
 }
@@ -281,7 +285,7 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 	int r = o->has_virtual_time ? gn_virtual_kernel_find(o->release, &kernel, err)
 				    : find_kernel(&kernel, err);
 
-	r = r < 0 ? r : program_path(o->program, &init, err);
+	r = r < 0 ? r : program_path(o, &init, err);
 	r = r < 0 ? r : choose_memory(o, &mib, &dir, err);
 	r = r < 0 ? r : open_file(o, &file, err);
 	if (r < 0)
@@ -292,14 +296,15 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 	GN_CLEANUP(gn_free_p) char *tmpdir = gn_format("TMPDIR=%s", dir);
 	GN_CLEANUP(gn_free_p) char *own = own_arguments(o, file >= 0);
 	const char *const command[] = {
-		kernel, memory, init, "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "rw", "quiet",
+		kernel, memory, init, "root=/dev/root", "rw", "quiet",
 		/* Keep UML from creating files in ~/.uml; nothing can be created in /proc. */
 		"uml_dir=/proc/", "con=null", "con0=null,fd:1", "console=tty0", own,
 		o->has_virtual_time ? "seccomp=on" : "rw", /* a repeated "rw" has no effect */
 		/* Init's arguments follow "--". UML itself interprets noreboot, at any position. */
 		"--", o->argument, "noreboot", NULL
 	};
-	char *environment[] = { tmpdir, NULL };
+	GN_CLEANUP(gn_free_p) char *inputs = gn_format("INPUTS=%s", o->inputs ?: "");
+	char *environment[] = { inputs, tmpdir, NULL };
 
 	const struct gn_vm_guard_job job = {
 		.command = (char *const *)command,

@@ -33,6 +33,7 @@ struct gn_vm_options {
 	gn_dur limit;	       /* the real time after which that kernel raises its alarm */
 	uint64_t seed;	       /* of all randomness in that kernel */
 	const char *trace;     /* a new file in which that kernel lists the system calls, or NULL */
+	const char *inputs;    /* the file from which that kernel reads its inputs (inputs.h) */
 	bool plain;	       /* for tests: behave as if namespaces were not permitted */
 };
 

@@ -2,6 +2,7 @@
 /* The resolved topology, which is the merged YAML with absolute paths: its text, its hash and its files. */
 #include <string.h>
 
+#include "config/relocation.h"
 #include "topo/load/load.h"
 #include "topo/plan/planning.h"
 
@@ -20,7 +21,7 @@ static void put_absolute(struct gn_planning *p, struct gn_yaml *written, const c
 {
 	GN_CLEANUP(gn_free_p) char *absolute = path ? realpath(path, NULL) : NULL;
 
-	if (absolute)
+	if (absolute && !gn_yaml_relocated(written))
 		add_file(p, written->text = gn_arena_copy(&p->arena, absolute, strlen(absolute)));
 }
 
@@ -52,7 +53,7 @@ static void put_program_paths(struct gn_planning *p, struct gn_yaml *node)
 	const char *path = directory ? gn_yaml_path(p->reader, directory) : NULL;
 	GN_CLEANUP(gn_free_p) char *absolute = path ? realpath(path, NULL) : NULL;
 
-	if (absolute)
+	if (absolute && !gn_yaml_relocated(directory))
 		directory->text = gn_arena_copy(&p->arena, absolute, strlen(absolute));
 }
 

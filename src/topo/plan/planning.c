@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "config/relocation.h"
+
 #include "config/check_keys.h"
 
 const struct gn_limits *gn_limits_default(void)
@@ -85,6 +87,8 @@ const char *gn_planning_directory(struct gn_planning *p, const struct gn_field *
 {
 	struct gn_yaml here = *beside;
 
+	if (gn_yaml_relocated(written->at))
+		return written->at->text;
 	here.text = ".";
 	const char *path = gn_yaml_path(p->reader, written->at ? written->at : &here);
 	GN_CLEANUP(gn_free_p) char *absolute = realpath(path, NULL);

@@ -69,9 +69,13 @@ int gn_containers_pack(const struct gn_topology *t, struct gn_err *err);
  * is fetched again, or built again if @trust is set. */
 int gn_containers_recall(const struct gn_topology *t, const char *result, bool trust, struct gn_err *err);
 
-/* Record in @result what has been packed for @t into the image cache at the absolute path @cache. */
-int gn_containers_hand_over(const struct gn_topology *t, const char *result, const char *cache,
-			    struct gn_err *err);
+/* Give the following runs the images of the unpacked archive @result, whose inputs have the packed files.
+ * They never enter the cache, since nothing proves that they match their keys. NULL ends that. */
+void gn_containers_adopt(const char *result);
+
+/* Record in @result what has been packed for @t, if the image cache passes @check_path. */
+int gn_containers_hand_over(const struct gn_topology *t, const char *result,
+			    int (*check_path)(const char *path, struct gn_err *err), struct gn_err *err);
 
 /* In the guest, mount all that. The directory "volumes" of @result becomes a mount point for a part of
  * GN_GUEST_SCRATCH, which is on the disk of the nodes. */

@@ -24,6 +24,7 @@ static struct {
 	/* The key of the copy for each list of sources. Like the images, the copies stay in the cache until
 	 * the process exits, and all runs of a hunt inherit them. */
 	json_t *copies;
+	json_t *adopted; /* the list of an archive, whose packed files are not in the cache; or NULL */
 	bool is_inside;
 } guest;
 
@@ -76,6 +77,14 @@ static json_t *read_list(const char *result)
 }
 
 /* ---- on the host ---- */
+
+static int write_list(const json_t *list, const char *result, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/" GN_IMAGES_FILE, result);
+
+	return json_dump_file(list, path, JSON_INDENT(1)) ? gn_fail(err, -EIO, "cannot write %s: %m", path)
+							  : 0;
+}
 
 static int check_types(const char *const *sources, struct gn_err *err)
 {
@@ -135,7 +144,13 @@ static int pack(const struct gn_topology *t, const char *copy, struct gn_err *er
 
 int gn_containers_pack(const struct gn_topology *t, struct gn_err *err)
 {
-	return pack(t, NULL, err);
+	return guest.adopted ? 0 : pack(t, NULL, err);
+}
+
+void gn_containers_adopt(const char *result)
+{
+	json_decref(guest.adopted);
+	guest.adopted = result ? read_list(result) ?: json_object() : NULL;
 }
 
 int gn_containers_recall(const struct gn_topology *t, const char *result, bool trust, struct gn_err *err)
@@ -171,14 +186,20 @@ int gn_containers_recall(const struct gn_topology *t, const char *result, bool t
 	return r;
 }
 
-int gn_containers_hand_over(const struct gn_topology *t, const char *result, const char *cache,
-			    struct gn_err *err)
+int gn_containers_hand_over(const struct gn_topology *t, const char *result,
+			    int (*check_path)(const char *path, struct gn_err *err), struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/" GN_IMAGES_FILE, result);
 	char name[NAME_SIZE];
 
+	if (guest.adopted)
+		return write_list(guest.adopted, result, err);
+	GN_CLEANUP(gn_image_cache_close) struct gn_image_cache cache = { .dir = -1 };
+	const int r = gn_image_cache_open(&cache, true, err) ?: check_path(cache.path, err);
+
+	if (r < 0)
+		return gn_wrap(err, r, "the image cache (XDG_CACHE_HOME)");
 	free(list_sources(t, name));
-	json_auto_t *list = json_pack("{ss s{} sO*}", "cache", cache, "images", "bind_mounts",
+	json_auto_t *list = json_pack("{ss s{} sO*}", "cache", cache.path, "images", "bind_mounts",
 				      json_object_get(guest.copies, name));
 
 	if (!list)
@@ -191,8 +212,7 @@ int gn_containers_hand_over(const struct gn_topology *t, const char *result, con
 			gn_json_add(json_object_get(list, "images"), name_of(gn_image_source_of(p)).text,
 				    json_incref(gn_image_record(gn_container_image(p))));
 	}
-	return json_dump_file(list, path, JSON_INDENT(1)) ? gn_fail(err, -EIO, "cannot write %s: %m", path)
-							  : 0;
+	return write_list(list, result, err);
 }
 
 /* ---- in the guest ---- */
