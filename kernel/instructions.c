@@ -181,7 +181,8 @@ int virtual_time_emulate(struct uml_pt_regs *regs)
 
 	if (kind == OTHER)
 		return false;
-	virtual_time_charge(-1);
+	if (!virtual_time_charge(-1))
+		return true;
 	UPT_IP(regs) += at - code + (kind == RDTSC ? 2 : 3);
 	if (kind != RDRAND) {
 		UPT_AX(regs) = lower_32_bits(ktime_get_ns());
@@ -192,6 +193,7 @@ int virtual_time_emulate(struct uml_pt_regs *regs)
 	} else {
 		const u64 written = rex & REX_W ? U64_MAX : prefix ? U16_MAX : U32_MAX;
 
+		virtual_time_draw_for_request(0);
 		set_register(regs, target, get_random_u64(), written, written == U16_MAX ? ~written : 0);
 		UPT_EFLAGS(regs) = (UPT_EFLAGS(regs) & ~ARITHMETIC_FLAGS) | CARRY;
 	}

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Makes the time-travel mode inf-cpu repeat exactly: decides what a system call costs, derives all randomness
- * from a seed, bounds the real time, and connects init with the host without an interrupt.
+ * Makes the time-travel mode inf-cpu repeat exactly: decides what a system call costs, bounds the real time,
+ * and connects init with the host without an interrupt.
  *
- * gossipnet's own processes are observers. They take no time, every task is scheduled first in, first out,
- * and random numbers depend on the time rather than on the number of earlier draws. Additional work of an
+ * A thread sleeps for the cost of its call, so it delays no other thread. gossipnet's own processes are
+ * observers. They take no time, and every task is scheduled first in, first out. Additional work of an
  * observer, such as a packet capture, therefore does not change what the programs do.
  */
-#include <linux/delay.h>
+#include <linux/file.h>
 #include <linux/fs.h>
 #include <linux/hrtimer.h>
 #include <linux/miscdevice.h>
 #include <linux/mm.h>
 #include <linux/module.h>
+#include <linux/poll.h>
 #include <linux/sched/clock.h>
 #include <linux/sched/signal.h>
 #include <linux/siphash.h>
@@ -27,16 +28,17 @@
 #include <os.h>
 #include <skas.h>
 #include <stub-data.h>
-#include <virtual_time.h>
+#include <virtual_thread.h>
 
 enum {
 	CALL_COST = 1000,	/* mean ns for a system call */
-	PREEMPTION_ODDS = 32,	/* one system call in this many lets the other tasks run first */
+	PREEMPTION_ODDS = 32,	/* one system call in this many takes longer */
 	PREEMPTION_MAX = 50000, /* ns; also the cost of each call of a task that polls */
 	POLLING_CALLS = 100000, /* a task polls if it makes this many calls without blocking */
 	SHORT_NAP = 100000,	/* ns; a sleep that follows such a short one begins LONG_NAP ns late */
 	LONG_NAP = 1000000,
-	FREE_CALLS = 1000000, /* in one instant */
+	FREE_CALLS = 10000,	  /* of a program's thread in a row */
+	OBSERVER_CALLS = 1000000, /* that are free in one instant */
 	/* A process spins if the clock gains less than STALL ns in each of SPIN_SECONDS of its CPU time. */
 	STALL = 5000000,
 	SPIN_SECONDS = 5,
@@ -45,8 +47,8 @@ enum {
 	HOST_FD = 3,
 };
 
-static unsigned long long seed;
-module_param(seed, ullong, 0);
+#define S_OUTPUT BIT(30) /* the flag of an inode through which programs write to gossipnet */
+
 /* Unless 0, a descriptor of the host that receives a line for each system call of a program. */
 static int trace;
 module_param(trace, int, 0);
@@ -63,28 +65,10 @@ module_param(limit, uint, 0);
 static char alarm[PROCESS_NAME_SIZE + 8];
 module_param_string(alarm, alarm, sizeof(alarm), 0400);
 
-enum stream { KERNEL_STREAM, COST_STREAM };
-
-static u64 draw(enum stream stream, u64 now, u64 index)
+/* Init and its descendants are observers until they call execve(), and debuggers even after that. */
+int is_observer(void)
 {
-	const siphash_key_t key = { { seed, stream } };
-
-	return siphash_2u64(now, index, &key);
-}
-
-void virtual_time_random(void *buf, unsigned long len)
-{
-	static u64 instant, index;
-	const u64 now = sched_clock();
-
-	if (now != instant)
-		index = 0;
-	instant = now;
-	for (unsigned long i = 0; i < len; i += sizeof(u64)) {
-		const u64 value = draw(KERNEL_STREAM, now, index++);
-
-		memcpy(buf + i, &value, min(len - i, sizeof(value)));
-	}
+	return current->self_exec_id == 1 || thread_of(current)->is_debugger;
 }
 
 static struct virtual_clock *current_clock(void)
@@ -105,7 +89,7 @@ static unsigned int awaited; /* at least the kinds that the sleepers await */
 
 void virtual_time_count(enum virtual_activity kind)
 {
-	struct task_struct *task;
+	struct virtual_thread *thread;
 
 	/* Init must hear the host now and then, even if busy nodes record nothing. */
 	if (++activity[kind] % COUNTS_PER_RECORD == 0 && kind != VIRTUAL_RECORDS)
@@ -113,17 +97,18 @@ void virtual_time_count(enum virtual_activity kind)
 	if (!(awaited & BIT(kind)))
 		return;
 	awaited &= ~BIT(kind);
-	list_for_each_entry(task, &sleepers, thread.sleeper)
+	list_for_each_entry(thread, &sleepers, sleeper)
 	{
-		if (task->thread.awaited & BIT(kind))
-			set_notify_signal(task);
+		if (thread->awaited & BIT(kind))
+			set_notify_signal(
+				container_of((void *)thread, struct task_struct, thread.virtual_thread));
 	}
 }
 
 static void count_call(int syscall, struct virtual_clock *clock)
 {
-	struct thread_struct *thread = &current->thread;
-	const int timeout = UPT_SYSCALL_ARG4(&thread->regs.regs);
+	struct virtual_thread *thread = thread_of(current);
+	const int timeout = UPT_SYSCALL_ARG4(&current->thread.regs.regs);
 
 	if (!is_observer()) {
 		virtual_time_count(VIRTUAL_CALLS);
@@ -169,6 +154,11 @@ static struct consumer *find_consumer(void)
 	}
 	*least = wanted;
 	return least;
+}
+
+void virtual_time_lift_limit(void)
+{
+	limit = UINT_MAX;
 }
 
 /* The limit does not count the time in which other work of the host holds the guest up. */
@@ -232,20 +222,72 @@ void virtual_time_resume(struct virtual_clock *clock)
 	current->min_flt = current->maj_flt = current->signal->maxrss = 0;
 }
 
-/*
- * An allocator's calls are free too, because they depend on details such as the length of a file name. A loop
- * that waits for the clock must end even if it makes only free calls.
- */
-static bool is_free(int syscall)
+void virtual_time_mark_output(void)
 {
-	static u64 instant, calls;
+	for (int i = 1; i <= 2; i++) {
+		CLASS(fd, output)(i);
 
-	if (!is_observer() && syscall != __NR_brk && syscall != __NR_mmap && syscall != __NR_munmap &&
-	    syscall != __NR_mremap)
-		return false;
-	calls = instant == sched_clock() ? calls + 1 : 0;
-	instant = sched_clock();
-	return calls < FREE_CALLS && current_clock()->reads < VIRTUAL_CLOCK_READS;
+		if (!fd_empty(output))
+			file_inode(fd_file(output))->i_flags |= S_OUTPUT;
+	}
+}
+
+enum target { TO_OUTPUT, TO_SOCKET, TO_OTHER };
+
+/* Classify the descriptor that is the first argument of the present call. */
+static enum target target_of_call(void)
+{
+	CLASS(fd, f)(UPT_SYSCALL_ARG1(&current->thread.regs.regs));
+
+	if (fd_empty(f))
+		return TO_OTHER;
+	const struct inode *inode = file_inode(fd_file(f));
+
+	return inode->i_flags & S_OUTPUT ? TO_OUTPUT : S_ISSOCK(inode->i_mode) ? TO_SOCKET : TO_OTHER;
+}
+
+enum call_class {
+	ORDINARY,
+	INCIDENTAL, /* depends on details such as the length of a file name, or is part of many log lines */
+	OUTPUT,
+};
+
+static enum call_class classify(int syscall)
+{
+	switch (syscall) {
+	case __NR_brk:
+	case __NR_mmap:
+	case __NR_munmap:
+	case __NR_mremap:
+	case __NR_mprotect:
+	case __NR_madvise:
+	case __NR_getpid:
+	case __NR_gettid:
+	case __NR_getrandom:
+		return INCIDENTAL;
+	case __NR_write:
+	case __NR_writev:
+	case __NR_fstat:
+	case __NR_newfstatat:
+	case __NR_ioctl:
+	case __NR_lseek:
+	case __NR_fsync:
+	case __NR_fcntl:
+	case __NR_dup2:
+	case __NR_close:
+		return target_of_call() == TO_OUTPUT ? OUTPUT : ORDINARY;
+	default:
+		return ORDINARY;
+	}
+}
+
+/* Reads and writes of files, such as a log, must not shift the streams of those on sockets. */
+static int stream_of(int syscall)
+{
+	if ((syscall != __NR_read && syscall != __NR_write && syscall != __NR_writev) ||
+	    target_of_call() != TO_SOCKET)
+		return syscall;
+	return syscall == __NR_read ? __NR_recvfrom : __NR_sendto;
 }
 
 static void pause_for(ktime_t duration)
@@ -254,8 +296,20 @@ static void pause_for(ktime_t duration)
 	schedule_hrtimeout(&duration, HRTIMER_MODE_REL);
 }
 
+/* A loop that waits for the clock must end, even in an observer. */
+static void charge_observer(struct virtual_clock *clock)
+{
+	static u64 instant, calls;
+
+	calls = instant == sched_clock() ? calls + 1 : 0;
+	instant = sched_clock();
+	if (calls >= OBSERVER_CALLS || clock->reads >= VIRTUAL_CLOCK_READS)
+		pause_for(PREEMPTION_MAX);
+	clock->reads = clock->stalled_seconds = 0;
+}
+
 /* Go's runtime polls with a series of sleeps of 20 us, which would be a quarter of etcd's system calls. */
-static bool naps_again(struct thread_struct *thread, int syscall, u64 now)
+static bool naps_again(struct virtual_thread *thread, int syscall, u64 now)
 {
 	const u64 before = thread->napped;
 
@@ -263,34 +317,70 @@ static bool naps_again(struct thread_struct *thread, int syscall, u64 now)
 	return thread->napped && before && now - before < SHORT_NAP;
 }
 
-/* @syscall is -1 for an emulated instruction. */
-void virtual_time_charge(int syscall)
+static u64 preemption(struct virtual_thread *thread, int syscall, u64 now)
 {
-	struct virtual_clock *clock = current_clock();
-	struct thread_struct *thread = &current->thread;
-	const u64 now = ktime_get_ns(), reading = clock->now - min(clock->now, now);
-	const u64 chance = draw(COST_STREAM, now, 0);
-
-	thread->is_charged = !is_free(syscall);
-	clock->reads = 0;
-	if (is_observer())
-		clock->stalled_seconds = 0;
-	sample_real_time();
-	count_call(syscall, clock);
-	if (is_late && !is_observer())
-		pause_for(LATE_CALL_COST);
-	if (reading || thread->is_charged)
-		time_travel_ndelay(reading + (thread->is_charged ? CALL_COST / 2 + chance % CALL_COST : 0));
-	if (!thread->is_charged)
-		return;
 	thread->busy_calls = thread->switches == current->nvcsw ? thread->busy_calls + 1 : 0;
 	if (naps_again(thread, syscall, now))
-		pause_for(LONG_NAP);
-	else if (thread->busy_calls >= POLLING_CALLS || is_observer())
-		pause_for(PREEMPTION_MAX);
-	else if (syscall == __NR_sched_yield || (chance >> 16) % PREEMPTION_ODDS == 0)
-		pause_for((chance >> 32) % PREEMPTION_MAX);
+		return LONG_NAP;
+	if (thread->busy_calls >= POLLING_CALLS)
+		return PREEMPTION_MAX;
+	return syscall == __NR_sched_yield || (thread->chance >> 16) % PREEMPTION_ODDS == 0
+		       ? (thread->chance >> 32) % PREEMPTION_MAX
+		       : 0;
+}
+
+/* The cost of a call includes the reads of the clock before it, so the timestamp of a log line is free. */
+static void charge_program(struct virtual_thread *thread, int syscall, struct virtual_clock *clock)
+{
+	const enum call_class class = classify(syscall);
+	const u64 now = ktime_get_ns();
+
+	thread->is_recorded = class != INCIDENTAL;
+	thread->free_calls = class == ORDINARY ? 0 : thread->free_calls + 1;
+	if (class != ORDINARY && thread->free_calls <= FREE_CALLS)
+		return;
+	const u64 chance = virtual_time_draw_for_call(stream_of(syscall));
+	const u64 cost = max(CALL_COST / 2 + chance % CALL_COST, clock->now - min(clock->now, now));
+
+	clock->chance = chance;
+	clock->reads = 0;
+	current->se.sum_exec_runtime += cost;
+	thread->due = now + cost + preemption(thread, syscall, now) + virtual_time_branch_delay();
+}
+
+static bool wait_until_due(struct virtual_thread *thread)
+{
+	for (ktime_t due = thread->due; ktime_get() < due;) {
+		if (fatal_signal_pending(current) || virtual_time_is_being_stopped())
+			return false;
+		set_current_state(signal_pending(current) ? TASK_KILLABLE : TASK_INTERRUPTIBLE);
+		schedule_hrtimeout(&due, HRTIMER_MODE_ABS);
+	}
+	thread->due = 0;
 	thread->switches = current->nvcsw;
+	return true;
+}
+
+/*
+ * @syscall is -1 for an instruction that is emulated or raises a signal. Return whether to execute the call.
+ * If not, the thread dies, or a debugger sees it just before the call, which the thread then repeats.
+ */
+int virtual_time_charge(int syscall)
+{
+	struct virtual_clock *clock = current_clock();
+	struct virtual_thread *thread = thread_of(current);
+
+	sample_real_time();
+	if (is_late && !is_observer())
+		pause_for(LATE_CALL_COST);
+	if (is_observer())
+		charge_observer(clock);
+	else if (!thread->due)
+		charge_program(thread, syscall, clock);
+	if (thread->due && !wait_until_due(thread))
+		return false;
+	count_call(syscall, clock);
+	return true;
 }
 
 /* The process has used another second of the host's CPU. That must have no effect unless it spins. */
@@ -306,7 +396,7 @@ void virtual_time_cpu_second(void)
 	clock->stalled_seconds = clock->now - clock->checked < STALL ? clock->stalled_seconds + 1 : 0;
 	clock->checked = clock->now;
 	/* Of the observers, only an unprivileged one can contain a user's code: a protocol plugin. */
-	if (clock->stalled_seconds < SPIN_SECONDS ||
+	if (clock->stalled_seconds < SPIN_SECONDS || thread_of(current)->is_debugger ||
 	    (is_observer() && uid_eq(current_euid(), GLOBAL_ROOT_UID)))
 		return;
 	name_process(name);
@@ -365,19 +455,43 @@ static u32 hash_of_data(int syscall, struct uml_pt_regs *regs, long written)
 	return hash.key[0];
 }
 
+static long answer_prctl(int option, u64 argument, long otherwise)
+{
+	switch (option) {
+	case PR_VIRTUAL_ROLE:
+		thread_of(current)->role = argument;
+		return 0;
+	case PR_VIRTUAL_BRANCH:
+		virtual_time_branch(argument);
+		return 0;
+	case PR_VIRTUAL_DEBUG:
+		virtual_time_debug();
+		return 0;
+	case PR_VIRTUAL_EXIT_LAG:
+		return virtual_time_exit_lag();
+	case PR_VIRTUAL_NEXT:
+		return virtual_time_next_thread();
+	default:
+		return otherwise;
+	}
+}
+
 void virtual_time_record(int syscall, struct uml_pt_regs *regs)
 {
 	static const siphash_key_t key;
 	/* Python lists the directory of its script, where an unrelated new file must not count as a
 	 * difference. */
 	const long result = syscall == __NR_getdents64 ? min((long)UPT_AX(regs), 1L) : UPT_AX(regs);
+	struct virtual_thread *thread = thread_of(current);
 	char line[256];
 
-	if (current->thread.awaited)
-		list_del(&current->thread.sleeper);
-	current->thread.awaited = 0;
+	if (thread->awaited)
+		list_del(&thread->sleeper);
+	thread->awaited = 0;
 	sample_real_time();
-	if (!current->thread.is_charged || is_observer())
+	if (syscall == __NR_prctl && is_observer())
+		UPT_AX(regs) = answer_prctl(UPT_SYSCALL_ARG1(regs), UPT_SYSCALL_ARG2(regs), result);
+	if (!thread->is_recorded)
 		return;
 	const u64 now = ktime_get_ns(), data = hash_of_data(syscall, regs, result);
 
@@ -392,11 +506,14 @@ void virtual_time_record(int syscall, struct uml_pt_regs *regs)
 /* ---- /dev/host: a stream to the host, during whose operations the guest stands still ---- */
 
 static char transfer[PAGE_SIZE];
+static DECLARE_WAIT_QUEUE_HEAD(listeners);
+static bool is_readable; /* as far as the guest knows */
 
 static ssize_t host_read(struct file *file, char __user *buf, size_t len, loff_t *pos)
 {
 	const ssize_t n = os_read_file(HOST_FD, transfer, min(len, sizeof(transfer)));
 
+	is_readable &= n > 0;
 	return n > 0 && copy_to_user(buf, transfer, n) ? -EFAULT : n;
 }
 
@@ -418,12 +535,38 @@ static int host_wait(struct file *file, loff_t start, loff_t end, int datasync)
 	const int r = os_poll(1, &(int){ HOST_FD });
 
 	sampled = 0;
+	is_readable = true;
 	return min(r, 0);
+}
+
+/* Only a debugger may learn of input at a virtual time that no other run repeats. */
+void virtual_time_hear_host(bool waits)
+{
+	static u64 heard;
+
+	if (waits)
+		host_wait(NULL, 0, 0, 0);
+	else if (os_nsecs() - heard < 20 * NSEC_PER_MSEC)
+		return;
+	heard = os_nsecs();
+	is_readable = true;
+	wake_up_poll(&listeners, EPOLLIN);
+}
+
+/* The caller of poll() must spin, so that no time passes. Only an epoll instance stays among the listeners.
+ */
+static __poll_t host_poll(struct file *file, poll_table *table)
+{
+	const bool is_watched = waitqueue_active(&listeners);
+
+	poll_wait(file, &listeners, table);
+	return EPOLLOUT | (is_readable || !is_watched ? EPOLLIN : 0);
 }
 
 static const struct file_operations host_operations = {
 	.read = host_read,
 	.write = host_write,
+	.poll = host_poll,
 	.fsync = host_wait,
 };
 

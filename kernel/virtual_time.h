@@ -18,6 +18,7 @@ struct virtual_clock {
 	long long realtime, monotonic, boottime; /* what each clock adds to @now */
 	unsigned long long checked;		 /* @now at the last virtual_time_cpu_second() */
 	unsigned int activity[VIRTUAL_ACTIVITIES];
+	unsigned int chance; /* of the last system call, which decides what the reads cost */
 	unsigned short reads;
 	unsigned char is_observer, has_recorded, stalled_seconds;
 };
@@ -28,24 +29,39 @@ struct virtual_clock {
 #define VIRTUAL_CLOCK_POINTER (4096 - 8)
 
 /* A read takes 18 to 81 ns. Generators of entropy, such as that of Go in FIPS mode, reject a steady clock. */
-#define VIRTUAL_CLOCK_READ_COST(now) (18 + (((now)*0x9e3779b97f4a7c15ull >> 17) * (now) >> 58))
+static inline unsigned int virtual_clock_read_cost(const struct virtual_clock *clock)
+{
+	const unsigned long long x = (clock->chance + clock->reads) * 0x9e3779b97f4a7c15ull;
 
-/* Init and its descendants are observers until they call execve(). */
-#define is_observer() (current->self_exec_id == 1)
+	return clock->is_observer ? 0 : 18 + ((x ^ x >> 32) * 0xbf58476d1ce4e5b9ull >> 58);
+}
 
 struct file;
 struct mm_id;
+struct task_struct;
 struct uml_pt_regs;
 struct vm_area_struct;
 
 /* virtual_time.c */
+int is_observer(void);
 void virtual_time_resume(struct virtual_clock *clock);
 void virtual_time_count(enum virtual_activity kind);
-void virtual_time_charge(int syscall);
+int virtual_time_charge(int syscall);
 void virtual_time_record(int syscall, struct uml_pt_regs *regs);
 void virtual_time_cpu_second(void);
 void virtual_time_page_fault(void);
+
+/* streams.c */
+extern unsigned int virtual_time_link_salt;
+void virtual_time_fork(struct task_struct *task);
+void virtual_time_exec(const char *name);
+void virtual_time_draw_for_request(unsigned long size);
 void virtual_time_random(void *buf, unsigned long len);
+
+/* debug.c */
+int virtual_time_may_advance(void);
+void virtual_time_exit(int code);
+struct file *virtual_time_create_core(int signal);
 
 /* mappings.c */
 void virtual_time_prepare_fault(struct vm_area_struct *vma, unsigned long address, int is_write);

@@ -13,6 +13,8 @@
  */
 #pragma once
 
+#include <string.h>
+
 #include "config/shape.h"
 #include "gossipnet/protocol.h"
 #include "plugin/plugin.h"
@@ -303,6 +305,7 @@ struct gn_placement {
 struct gn_topology {
 	const char *name;
 	uint64_t seed;
+	bool draws_by_name; /* see gn_node_stream() */
 	gn_dur duration;
 	time_t start_date;	/* in virtual time; 0 for the default */
 	gn_dur real_time_limit; /* likewise */
@@ -683,4 +686,24 @@ static inline const struct gn_program *gn_program_in_slot(const struct gn_topolo
 static inline uint32_t gn_node_of_slot(const struct gn_topology *t, uint32_t slot)
 {
 	return slot < t->n_nodes ? slot : t->actions[slot - t->n_nodes].targets[0];
+}
+
+/* Return the index of the random streams of @node. In virtual time, another node must not shift it. */
+static inline uint32_t gn_node_stream(const struct gn_topology *t, uint32_t node)
+{
+	const char *name = t->nodes[node].name;
+
+	return t->draws_by_name ? (uint32_t)gn_hash_bytes(GN_HASH_START, name, strlen(name)) : node;
+}
+
+/* The same for a link's @direction. Its port tells parallel links apart, but the ports of a switch shift. */
+static inline uint32_t gn_direction_stream(const struct gn_topology *t, uint32_t direction)
+{
+	if (!t->draws_by_name || direction >= 2 * t->n_links)
+		return direction;
+	const struct gn_link *l = &t->links[direction / 2];
+	const uint32_t parts[] = { gn_node_stream(t, l->node[0]), gn_node_stream(t, l->node[1]),
+				   GN_MIN(l->port[0], l->port[1]), direction % 2 };
+
+	return (uint32_t)gn_hash_bytes(GN_HASH_START, parts, sizeof(parts));
 }

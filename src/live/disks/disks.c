@@ -85,7 +85,8 @@ int gn_disks_new(const struct gn_topology *t, const char *result, struct gn_disk
 			continue;
 		d->of[v].layout.kind = t->nodes[v].program->disk;
 		d->of[v].layout.size = t->nodes[v].program->disk_size;
-		int r = gn_device_start(&d->of[v], result, gn_rand_seed(t->seed, GN_RAND_DISK, v), err);
+		int r = gn_device_start(&d->of[v], result,
+					gn_rand_seed(t->seed, GN_RAND_DISK, gn_node_stream(t, v)), err);
 
 		if (r == 0)
 			r = gn_shm_create(err);

@@ -178,7 +178,7 @@ static int damage(struct task *k, struct gn_err *err)
 	d.expendable = real_paths(d.root, n->program->expendable);
 	/* Not by the time of the action, which varies between runs if it follows a command. */
 	gn_rand_init(&d.rand, t->seed + k->c->file_jobs[k->node].count, GN_RAND_DISK,
-		     gn_rand_generation_index(k->node, k->a->entry));
+		     gn_rand_generation_index(gn_node_stream(t, k->node), k->a->entry));
 	if (k->a->what != GN_ACTION_POWER_OFF)
 		return gn_corrupt(&d, directories(n->program, d.expendable), k->a->disk,
 				  k->a->what == GN_ACTION_FLIP_BIT, k->when - (gn_now() - k->c->o.began),

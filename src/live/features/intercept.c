@@ -49,7 +49,7 @@ static int create_settings(struct files *c, uint32_t node)
 	const struct gn_node *n = &c->t->nodes[node];
 	const struct gn_intercept_settings none = {
 		.prepared = n->prepared | (gn_clock_needs_library(n) ? GN_PREPARED_PRELOAD : 0u),
-		.seed = gn_rand_seed(c->t->seed, GN_RAND_DISK, node)
+		.seed = gn_rand_seed(c->t->seed, GN_RAND_DISK, gn_node_stream(c->t, node))
 	};
 	GN_CLEANUP(gn_close_p) int dir = mkdirat(c->dir, n->name, 0755) < 0 ? -1 : open_files(c, node);
 

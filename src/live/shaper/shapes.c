@@ -168,7 +168,8 @@ int gn_shapes_netem(const struct gn_shapes *s, uint32_t queue, struct gn_netem *
 						: shared_shape(s, queue, &shape, &direction, err);
 
 	if (!r)
-		gn_netem_of(&shape, s->t->seed, direction, s->changes[direction], ret);
+		gn_netem_of(&shape, s->t->seed, gn_direction_stream(s->t, direction), s->changes[direction],
+			    ret);
 	return r;
 }
 

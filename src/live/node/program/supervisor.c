@@ -21,6 +21,7 @@
 #include "live/node/triggers.h"
 #include "util/proc.h"
 #include "util/rand.h"
+#include "util/observer.h"
 
 #define RESTART_DELAY	    (100 * GN_MSEC) /* delay before restarting a program that has exited */
 #define RESTART_DELAY_MAX   (60 * GN_SEC)   /* as in Docker, a container's delay doubles up to this limit, */
@@ -132,7 +133,7 @@ static void start_soon(struct gn_supervisor *s)
 	struct gn_rand rand;
 
 	gn_rand_init(&rand, s->t->seed, GN_RAND_START,
-		     gn_rand_generation_index(s->job->node, s->job->generation));
+		     gn_rand_generation_index(gn_node_stream(s->t, s->job->node), s->job->generation));
 	gn_timer_set(&s->loop, &s->restart, gn_now() + gn_rand_below(&rand, STAGGER_MAX));
 }
 
@@ -158,7 +159,8 @@ static bool should_restart(const struct gn_supervisor *s, bool succeeded)
 
 static void log_crash(struct gn_supervisor *s, int status, enum gn_crash_kind kind, bool restarts)
 {
-	struct gn_record r = { .type = GN_RECORD_CRASH_TEXT, .t = gn_now() };
+	struct gn_record r = { .type = GN_RECORD_CRASH_TEXT,
+			       .t = gn_now() - gn_observer_ask(GN_OBSERVER_EXIT_LAG, 0) };
 	const size_t n = strlen(s->output.last) + 1;
 
 	for (size_t at = 0; at < n; at += sizeof(r.state_text.bytes)) {

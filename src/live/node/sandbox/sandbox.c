@@ -17,6 +17,7 @@
 #include "util/mount.h"
 #include "util/priority.h"
 #include "util/user_namespace.h"
+#include "util/observer.h"
 
 #define FILE_SIZE_MAX (UINT64_C(1) << 30) /* maximum size of a file that a program writes, in bytes */
 
@@ -119,11 +120,23 @@ static void set_variables(const struct gn_topology *t, uint32_t node, const char
 		setenv("EVENT", event, 1);
 }
 
+/* In virtual time, the number of probes must not change the random numbers of the program or a command. */
+static uint64_t role_of(const struct gn_topology *t, uint32_t node, gn_strv words)
+{
+	enum { OTHER, PROGRAM, COMMAND };
+
+	for (uint32_t i = 0; t->draws_by_name && i < t->n_commands; i++)
+		if (words == t->commands[i].argv)
+			return COMMAND;
+	return t->nodes[node].program && words == t->nodes[node].program->command ? PROGRAM : OTHER;
+}
+
 pid_t gn_sandbox_spawn(const struct gn_topology *t, uint32_t node, gn_strv words, const int stdio[3],
 		       const char *event)
 {
 	const int monitor = gn_intercept_start_monitor();
 
+	gn_observer_ask(GN_OBSERVER_ROLE, role_of(t, node, words));
 	if (gn_container_of(t, node))
 		return monitor < 0 ? monitor : gn_container_spawn(t, node, words, stdio, event);
 	const struct gn_spawn_options o = { .name = words[0],

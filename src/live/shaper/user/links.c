@@ -710,7 +710,8 @@ void gn_links_shape(struct gn_links *l, uint32_t queue, const struct gn_shape *s
 {
 	struct gn_link_queue *q = &l->queues[queue];
 
-	gn_rand_init(&q->random, l->t->seed, GN_RAND_NETEM, gn_rand_generation_index(queue, changes));
+	gn_rand_init(&q->random, l->t->seed, GN_RAND_NETEM,
+		     gn_rand_generation_index(gn_direction_stream(l->t, queue), changes));
 	gn_link_model_set(&q->model, shape, &q->random);
 	q->counters.present = true;
 }
