@@ -30,6 +30,7 @@ initial-cluster: `
 func main() {
 	preVote := flag.Bool("pre-vote", true, "ask the other members before an election")
 	entries := flag.Uint64("log-entries", 5000, "the entries between snapshots, and those kept after one")
+	level := flag.String("log-level", "info", "debug, info, warn or error")
 	flag.Parse()
 
 	var members []string
@@ -38,7 +39,8 @@ func main() {
 		members = append(members, fmt.Sprintf("%s=http://%s:2380", name, addresses[i]))
 	}
 	const path = "/dev/shm/etcd.yaml"
-	check(os.WriteFile(path, []byte(os.ExpandEnv(settings)+strings.Join(members, ",")), 0o600))
+	text := "log-level: " + *level + os.ExpandEnv(settings) + strings.Join(members, ",")
+	check(os.WriteFile(path, []byte(text), 0o600))
 	config, err := embed.ConfigFromFile(path)
 	check(err)
 	config.PreVote = *preVote

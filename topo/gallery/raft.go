@@ -24,6 +24,8 @@ import (
 
 const timeout = 500 * time.Millisecond
 
+var logLevel = flag.String("log-level", "info", "trace, debug, info, warn or error")
+
 var errNoSnapshots = errors.New("the list keeps its whole log")
 
 type list struct {
@@ -100,7 +102,7 @@ func start(data *list, inFlight int) *raft.Raft {
 	config.LocalID = raft.ServerID(os.Getenv("IP"))
 	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = timeout, timeout, timeout
 	config.SnapshotThreshold = math.MaxUint64
-	config.LogLevel = "info"
+	config.LogLevel = *logLevel
 	store, err := bolt.NewBoltStore("/var/lib/raft.db")
 	check(err)
 	transport, err := raft.NewTCPTransportWithConfig(os.Getenv("IP")+":7000", nil,
