@@ -29,6 +29,8 @@ struct gn_options {
 	const char *at, *of;				       /* --at, --of; NULL if absent */
 	const char *from, *until, *baseline;		       /* --from, --until, --baseline */
 	bool all;					       /* --all */
+	const char *without;				       /* --without */
+	bool bisect;					       /* --bisect */
 	bool cdf, coverage;				       /* --cdf, --coverage */
 	bool members, timeline;				       /* --members, --timeline */
 	struct gn_cost_limits worse_than;		       /* --worse-than */
@@ -52,7 +54,7 @@ struct gn_options {
 	const char *port;			     /* --port */
 	const char *runs, *findings, *maximize;	     /* --runs, --findings, --maximize; NULL if absent */
 	gn_dur budget;				     /* --for; 0 if absent */
-	char **command;				     /* the words after -- in `run`, or NULL */
+	char **command;				     /* the words after --, or NULL */
 	const char *in, *junit;			     /* --in, --junit; NULL if absent */
 	bool free_ports, end, capture;		     /* --free-ports, --end, --capture */
 	int verbosity;				     /* -1 with -q, 1 with -v, otherwise 0 */
@@ -110,8 +112,8 @@ struct gn_command_row {
 	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
 	    "output runs shaper virtual-time machine machines queue password-file ca-file with", 1, 1) \
-	ROW(replay, RUN, "replay", "RUN", "repeat a run in virtual time exactly, or stop it and show its processes", \
-	    "output at capture trust no-report", 1, 1) \
+	ROW(replay, RUN, "replay", "RUN [-- CMD...]", "repeat a run in virtual time exactly, debug it, or vary its end", \
+	    "output at in from seed without bisect runs capture trust no-report", 1, 1) \
 	ROW(retest, RUN, "retest", "FINDING", "run a finding or a failed result as a regression test", \
 	    "output set runs cores shaper trust", 1, 1) \
 	ROW(pack, RUN, "pack", "RUN", "put a run in virtual time and its files into an archive that replays elsewhere", \

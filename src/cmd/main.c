@@ -45,7 +45,7 @@ static int run_with_output(const struct gn_command_row *c, const struct gn_optio
 /* Split off the test command of `run`. Return: the number of the other words. */
 static int split_test_command(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o)
 {
-	for (int i = 1; c->run == cmd_run && i < argc; i++) {
+	for (int i = 1; (c->run == cmd_run || c->run == cmd_replay) && i < argc; i++) {
 		if (!strcmp(argv[i], "--")) {
 			o->command = argv + i + 1;
 			return i;
@@ -115,7 +115,7 @@ static int run_command(const struct gn_command_row *c, int argc, char **argv, st
 			       c->name, args[1 + c->max_args], c->name, *c->args ? " " : "", c->args);
 	if (o.verbosity)
 		gn_log_set_level(o.verbosity < 0 ? GN_LOG_ERROR : GN_LOG_DEBUG);
-	if (o.command)
+	if (o.command && c->run == cmd_run)
 		o.sets[o.n_sets++] = "until=command";
 	args[0] = argv[0];
 	r = gn_task_remount(err);

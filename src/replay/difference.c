@@ -116,7 +116,7 @@ static char *query_for(enum gn_db_table table, const char *name, gn_time until)
 	if (table == GN_TABLE_META)
 		return gn_strdup(
 			"SELECT * FROM meta WHERE key NOT GLOB 'packets_*' AND key NOT GLOB 'finding*'"
-			" AND key NOT IN ('build', 'version', 'kernel', 'kernel_build')");
+			" AND key NOT IN ('build', 'version', 'kernel', 'kernel_build', 'system_calls_digest')");
 	/* A capture changes which pages of shared libraries are resident. */
 	if (table == GN_TABLE_RESOURCE)
 		return gn_strdup("SELECT node, t_ns, sent_bytes, received_bytes FROM resource");
@@ -132,14 +132,19 @@ int gn_first_different_row(const char *original, const char *replay, gn_time unt
 	GN_CLEANUP(gn_db_close_p) sqlite3 *a = NULL;
 	GN_CLEANUP(gn_db_close_p) sqlite3 *b = NULL;
 	struct difference first = { 0 };
+	char digest[32];
 	int r = gn_result_open(original, &a, err) ?: gn_result_open(replay, &b, err);
 
-	/* The table meta comes last, because its digest says the least about a difference. */
+	/* The table meta comes last, because it says the least about a difference. */
 	for (int t = GN_N_TABLES - 1; !r && t >= 0; t--) {
 		GN_CLEANUP(gn_free_p) char *sql = query_for((enum gn_db_table)t, tables[t], until);
 
 		r = sql ? compare_table((sqlite3 *[]){ a, b }, tables[t], sql, &first, err) : 0;
 	}
+	if (!r && !first.text && until == GN_NEVER &&
+	    gn_run_meta(a, "system_calls_digest", digest, sizeof(digest)) &&
+	    !gn_run_meta_is(b, "system_calls_digest", digest))
+		first.text = gn_strdup("all tables are equal, but the programs' system calls differ\n");
 	*ret = first.text;
 	return r;
 }

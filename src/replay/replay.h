@@ -4,15 +4,27 @@
 #pragma once
 
 #include "replay/original.h"
+#include "replay/failure.h"
 
 /**
- * gn_replay() - execute original->run, and compare it with the original.
- * @original: with run.replay.stops, the runs are compared only up to that time, and the
- *	state of the nodes is printed.
+ * gn_replay() - execute original->run, and say on @out whether the original's @failure has recurred, whether
+ * the two runs are equal, and what has changed. A replay that stops or branches is compared only up to that
+ * time.
  *
- * Return: 0 if the runs are equal; 1 if they differ, which is explained on @out; or -Exxx.
+ * Return: the exit status of the replay's command, if it has one; otherwise 0, or 3 if the runs differ; or
+ * -Exxx.
  */
-int gn_replay(const struct gn_original *original, FILE *out, struct gn_err *err);
+int gn_replay(const struct gn_original *original, const struct gn_run_failure *failure, FILE *out,
+	      struct gn_err *err);
+
+/* Execute @o without any output. Return: 0 if it has left a complete result, or -Exxx. */
+int gn_replay_silently(struct gn_live_options o, struct gn_err *err);
+
+/* ---- bisect.c ---- */
+
+/* After an exact replay, print from which moment on all of @runs continuations have the @failure. */
+int gn_replay_bisect(const struct gn_original *original, const struct gn_run_failure *failure, uint32_t runs,
+		     FILE *out, struct gn_err *err);
 
 /* ---- difference.c ---- */
 

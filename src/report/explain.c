@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "report/explain.h"
 
+#include <dirent.h>
+#include <fcntl.h>
+#include <string.h>
+
 #include "metrics/derive.h"
 #include "report/format.h"
 #include "util/save.h"
+#include "store/directory.h"
 
 enum { PROSE_COLUMNS = 110, ENTRY_COLUMNS = 130, NAME_COLUMNS = 24, TEXT_MAX = 2000 };
 
@@ -61,6 +66,31 @@ static int print_entries(sqlite3 *db, bool is_complete, FILE *f, struct gn_err *
 	return r;
 }
 
+/* A file NAME.stack has the path of an executable, and then the frames that gdb has found in NAME.core. */
+static void print_stack(const char *dir, const char *name, FILE *f)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, name);
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	char text[16384] = "", *rest = text;
+
+	if (!gn_ends_with(name, ".stack") || read(fd, text, sizeof(text) - 1) <= 0)
+		return;
+	*strrchr(path, '.') = '\0';
+	fprintf(f, "\n%s has crashed, and has left %s.core:\n", GN_PRINTABLE(strsep(&rest, "\n"), TEXT_MAX),
+		GN_PRINTABLE(path, TEXT_MAX));
+	for (const char *line; (line = strsep(&rest, "\n")) && *line;)
+		fprintf(f, "  %s\n", GN_PRINTABLE(line + strspn(line, " "), TEXT_MAX));
+}
+
+static void print_stacks(const char *result, FILE *f)
+{
+	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/" GN_CORES_DIR, result);
+	GN_CLEANUP(gn_free_p) struct dirent **entries = NULL;
+
+	for (int i = 0, n = scandir(dir, &entries, NULL, versionsort); i < n; free(entries[i++]))
+		print_stack(dir, entries[i]->d_name, f);
+}
+
 static int print(const void *options, FILE *f, struct gn_err *err)
 {
 	static const char opening[] =
@@ -82,6 +112,8 @@ static int print(const void *options, FILE *f, struct gn_err *err)
 	r = r ?: gn_explain_choose_finding(db, err);
 	r = r ?: derive(db, o, err);
 	r = r ?: print_sentences(db, opening, GN_NO_ARGS, f, err);
+	if (!r)
+		print_stacks(o->directory, f);
 	r = r ?: print_entries(db, o->verbose || o->all, f, err);
 	return r ?: print_sentences(db, closing, GN_ROW(gn_integer(o->verbose)), f, err);
 }

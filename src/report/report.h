@@ -53,6 +53,7 @@ struct gn_result_options {
 	bool quiet;	       /* print nothing to standard output */
 	bool no_report;	       /* do not write the HTML report */
 	const char *last_line; /* follows the summary, unless it is NULL or empty */
+	bool no_summary;       /* the caller prints its own */
 };
 
 /* Write the HTML report of a finished run, then print the summary and the paths of the report and the

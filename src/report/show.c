@@ -30,7 +30,7 @@ int gn_result_show(const struct gn_result_dir *f, const struct gn_result_options
 	GN_CLEANUP(gn_free_p) char *db = gn_format("%s/run.db", f->path);
 	const bool has_report = !wanted->no_report && make_report(f);
 
-	if (wanted->quiet)
+	if (wanted->quiet || wanted->no_summary)
 		return 0;
 	const int r = gn_summary_print(db, stdout, err);
 

@@ -13,8 +13,10 @@
 
 #define GN_CAPTURE_FILE	 "packets.pcapng"
 #define GN_SNAPSHOT_FILE "processes.txt" /* of a replay that was stopped */
-#define GN_IMAGES_FILE	 "images.json"	 /* what the containers of a run in virtual time were made of */
-#define GN_START_FAILED	 "start-failed"	 /* the file that marks the directory of a run that did not start */
+/* The core files of a run in virtual time, and their stacks. */
+#define GN_CORES_DIR	"cores"
+#define GN_IMAGES_FILE	"images.json"  /* what the containers of a run in virtual time were made of */
+#define GN_START_FAILED "start-failed" /* the file that marks the directory of a run that did not start */
 
 struct gn_result_dir {
 	char *path;  /* absolute path; owned */

@@ -11,6 +11,7 @@
 #include "util/compat.h"
 #include "util/log.h"
 #include "util/privileges.h"
+#include "util/observer.h"
 
 static void set_default_variable(void *context GN_UNUSED, const char *name, const char *value)
 {
@@ -113,6 +114,7 @@ _Noreturn void gn_exec_child(const struct gn_exec_server_options *o, const struc
 	struct gn_err err = { "" };
 	uint32_t node;
 
+	gn_observer_ask(GN_OBSERVER_DEBUG, 0);
 	gn_log_set_file(-1);
 	gn_close_all_but(GN_FDS(0, 1, 2, netns, hosts));
 	if (start->terminal)

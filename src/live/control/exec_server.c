@@ -381,6 +381,14 @@ static void handle_start(struct gn_exec_server *x, uint32_t id, struct gn_unpack
 	start_done(&start);
 }
 
+bool gn_exec_server_awaits_client(const struct gn_exec_server *x)
+{
+	for (size_t i = 0; i < GN_EXEC_SESSIONS; i++)
+		if (x->sessions[i].exec && x->sessions[i].credit)
+			return false;
+	return true;
+}
+
 void gn_exec_server_handle(struct gn_exec_server *x)
 {
 	gn_event_loop_run_once(&x->loop, 0);

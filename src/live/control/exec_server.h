@@ -34,6 +34,9 @@ struct gn_exec_server *gn_exec_server_free(struct gn_exec_server *x);
 /* Return a descriptor that is readable when gn_exec_server_handle() has work to do. */
 int gn_exec_server_fd(const struct gn_exec_server *x);
 
+/* Return whether no command runs, or one cannot write until its client has read more. */
+bool gn_exec_server_awaits_client(const struct gn_exec_server *x);
+
 /* Relay pending input and output of the `gossipnet exec` commands, without blocking. An error
  * with one command is sent to its client and never fails the run. */
 void gn_exec_server_handle(struct gn_exec_server *x);

@@ -272,7 +272,7 @@ static void refuse_now(struct gn_control_server *s, struct client *c, uint32_t n
 
 static bool guest_has_nodes(const struct gn_control_server *s)
 {
-	return s->guest && gn_has_word("starting running", s->phase);
+	return s->guest && gn_has_word("starting running debugging", s->phase);
 }
 
 static void on_exec(struct gn_descriptor *d)

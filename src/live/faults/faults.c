@@ -177,6 +177,8 @@ int gn_live_faults_due(struct gn_live_faults *c, struct gn_err *err)
 	while (r == 0 && gn_live_faults_next(c) <= gn_now()) {
 		struct queued q = c->queue[c->next++];
 
+		if (gn_faults_omits(c, &q))
+			continue;
 		r = q.action->chooses ? choose_or_wait(c, &q, err) : act(c, &q, NULL, err);
 		if (r < 0)
 			return gn_wrap(err, r, "%s", gn_action_name(q.action->what));
@@ -400,7 +402,7 @@ static int choose_or_wait(struct gn_live_faults *c, struct queued *q, struct gn_
 	const struct gn_selection *s = q->action->selection;
 	struct gn_err why;
 
-	if (s->trigger && !q->has_fired && !gn_faults_await_trigger(c, q))
+	if (s->trigger && !q->has_fired && (!gn_faults_await_trigger(c, q) || gn_faults_omits(c, q)))
 		return 0;
 	const int r = q->roll ? 0 : gn_faults_act_on_chosen(c, q, NULL, &why);
 
@@ -472,6 +474,7 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	free(c->marks);
 	free(c->command_delays);
 	free(c->has_finished);
+	free(c->is_omitted);
 	gn_last_fault_done(&c->last_fault);
 	gn_no_effect_done(&c->futile);
 	gn_arena_done(&c->choices);

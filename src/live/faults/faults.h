@@ -151,3 +151,11 @@ gn_dur gn_live_faults_longest_path(const struct gn_live_faults *c);
  */
 int gn_live_faults_manual(struct gn_live_faults *c, const char *text, struct gn_acted *ret,
 			  struct gn_err *err);
+
+struct gn_omitted_faults {
+	bool all;		 /* except the entries that repair something */
+	uint32_t n, entries[16]; /* positions in the schedule, from 1 */
+};
+
+/* From now on, begin none of these faults. @which is borrowed. */
+void gn_live_faults_omit(struct gn_live_faults *c, const struct gn_omitted_faults *which);

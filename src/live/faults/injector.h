@@ -73,6 +73,8 @@ struct gn_live_faults {
 	bool has_cut;		 /* a link was down or the network was partitioned */
 	/* The planned time of the latest action that was recorded as ground truth, and the recorded time. */
 	gn_time instant_planned, instant_recorded;
+	const struct gn_omitted_faults *omitted; /* or NULL */
+	bool *is_omitted;			 /* with @omitted, by fault number */
 	struct gn_measure lateness;
 	struct gn_mark *marks; /* the periods of `gossipnet mark` */
 	size_t n_marks, cap_marks;
@@ -256,6 +258,11 @@ char *gn_faults_prepare_clear(struct gn_live_faults *c);
 /* Like gn_topology_plan_action(), but also for such an entry. */
 int gn_faults_plan_entry(const struct gn_live_faults *c, const char *text, gn_time now,
 			 struct gn_actions *ret, struct gn_err *err);
+
+/* ---- omit.c ---- */
+
+/* Return whether to drop the action @q, which is due, and record that. */
+bool gn_faults_omits(struct gn_live_faults *c, const struct queued *q);
 
 /* ---- packets.c ---- */
 

@@ -70,6 +70,8 @@ struct gn_role {
 
 	void (*serve_network)(struct emulation *e); /* e->net has been built; or NULL */
 	void (*stop_serving)(struct emulation *e);  /* e->net, if it exists, is about to be freed */
+	void (*serve_debugger)(
+		struct emulation *e); /* in virtual time, a replay has stopped for its command */
 
 	/* ---- sharing the work of a distributed run ---- */
 
@@ -111,12 +113,34 @@ struct gn_run_control {
 	bool ends_at_crash;
 };
 
+/* How a replay continues differently from the time @at on. If all fields are zero, it does not. */
+struct gn_branch {
+	gn_time at;
+	bool has_seed;
+	uint64_t seed;
+	struct gn_omitted_faults omitted;
+};
+
+static inline bool gn_branches(const struct gn_branch *b)
+{
+	return b->has_seed || b->omitted.all || b->omitted.n;
+}
+
+/* The phase in which a stopped replay waits for its command. */
+#define GN_PHASE_DEBUGGING "debugging"
+
 /* What a replay or a hunt asks of a run in virtual time. */
 struct gn_replay_options {
 	bool is_stepped; /* the run waits for each GN_ADVANCE_VERB, and accepts the other requests meanwhile
 			  */
 	bool stops;	 /* at @stop_at, the run describes its processes and is interrupted */
 	gn_time stop_at;
+	bool is_before_crash; /* a thread crashes one nanosecond after @stop_at */
+	uint32_t node;	      /* the only one to describe, or GN_NONE */
+	/* Unless NULL, this command runs in @node instead. Only the host may follow these two pointers. */
+	char *const *command;
+	int *command_status; /* receives its exit status */
+	struct gn_branch branch;
 };
 
 struct gn_emulation_options {

@@ -31,7 +31,7 @@ enum { STEP_SHARE = 100 }; /* the steps of a stepped run grow to this part of th
 
 static const char wall_clock[] =
 	"the run is in virtual time, which a command on the wall clock cannot follow; "
-	"put it into the schedule, or use gossipnet replay --at TIME";
+	"put it into the schedule, or use gossipnet replay --at TIME -- COMMAND";
 
 struct guest {
 	struct gn_channel *channel;
@@ -68,8 +68,14 @@ static void show(struct emulation *e)
 /* Watch the channel for writability only while output is pending. */
 static void watch_channel(struct guest *g)
 {
-	if (!g->job.environment.has_virtual_time)
-		gn_descriptor_watch(&g->e->loop, &g->channel_ready, (uint32_t)gn_channel_events(g->channel));
+	if (g->job.environment.has_virtual_time && !g->exec)
+		return;
+	gn_descriptor_watch(&g->e->loop, &g->channel_ready, (uint32_t)gn_channel_events(g->channel));
+	/* Virtual time must not pass while a debugger depends on the host. The channel is readable
+	 * afterwards. */
+	if (g->job.environment.has_virtual_time && !g->e->interrupted &&
+	    gn_exec_server_awaits_client(g->exec) && !gn_channel_flush(g->channel, NULL))
+		fsync(gn_channel_fd(g->channel));
 }
 
 static void on_exec(struct gn_descriptor *d)
@@ -92,6 +98,13 @@ static void serve_network(struct emulation *e)
 	g->exec_ready =
 		(struct gn_descriptor){ .fd = gn_exec_server_fd(g->exec), .on_ready = on_exec, .context = g };
 	gn_descriptor_watch(&e->loop, &g->exec_ready, EPOLLIN);
+}
+
+static void serve_debugger(struct emulation *e)
+{
+	serve_network(e);
+	gn_emulation_show(e, GN_PHASE_DEBUGGING, 0, 0);
+	watch_channel(e->o->context);
 }
 
 static void stop_serving(struct emulation *e)
@@ -153,11 +166,12 @@ static void handle_count(struct guest *g, const struct gn_channel_message *m)
 	gn_channel_send_pack(g->channel, GN_MESSAGE_COUNTED, &p, NULL);
 }
 
-/* Only the driver of a stepped run acts at a time that another run can repeat. */
+/* Only a debugger and the driver of a stepped run act at a time that another run can repeat. */
 static bool needs_wall_clock(const struct guest *g, const struct gn_channel_message *m)
 {
 	return g->job.environment.has_virtual_time &&
-	       (m->type == GN_MESSAGE_EXEC_START || (m->type == GN_MESSAGE_ACT && !g->job.replay.is_stepped));
+	       ((m->type == GN_MESSAGE_EXEC_START && !g->exec) ||
+		(m->type == GN_MESSAGE_ACT && !g->job.replay.is_stepped));
 }
 
 static void on_channel(struct gn_descriptor *d)
@@ -197,6 +211,10 @@ static void show_and_listen(struct emulation *e)
 {
 	struct guest *g = e->o->context;
 
+	if (g->exec) {
+		show(e);
+		return;
+	}
 	if (g->serves_faults && gn_now() < g->step_end)
 		return;
 	const gn_dur step =
@@ -265,6 +283,7 @@ static struct gn_role guest_role(bool has_virtual_time)
 	role.log = send_log;
 	role.serve_network = has_virtual_time ? NULL : serve_network;
 	role.stop_serving = stop_serving;
+	role.serve_debugger = serve_debugger;
 	role.serve_faults = serve_faults;
 	role.get_host_load = has_virtual_time ? NULL : get_host_load;
 	return role;
@@ -339,6 +358,7 @@ static int run_job(struct guest *g, struct gn_outcome *ret, struct gn_err *err)
 		r = gn_guest_load_modules_for(g->topology, err);
 	if (r < 0)
 		return r;
+	g->topology->draws_by_name = g->job.environment.is_repeatable;
 	gn_capacity_reserve_neighbors(g->topology, &g->job.environment);
 	const struct gn_role role = guest_role(g->job.environment.has_virtual_time);
 	GN_CLEANUP(gn_features_free_p) struct gn_feature *features = gn_features_new(g->topology);

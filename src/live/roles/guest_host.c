@@ -26,6 +26,8 @@
 #include "util/printable.h"
 #include "util/proc.h"
 #include "util/signals.h"
+#include "live/control/client.h"
+#include "util/spawn.h"
 
 #define BOOT_TIMEOUT	 (60 * GN_SEC)
 #define SHUTDOWN_TIMEOUT (3 * GN_SEC) /* after Ctrl-C; a shutdown normally takes under a second */
@@ -50,6 +52,8 @@ struct guest_run {
 	gn_dur limit, spent;	    /* real time; the limit is 0 without virtual time */
 	int status;		    /* exit status of the guest, valid if @done */
 	struct gn_cgroup_events before; /* the boot */
+	pid_t debugger;			/* relays the command of a stopped replay; or 0 */
+	int debugger_fd;		/* its pidfd until it has been reaped, or -1 */
 };
 
 static int send_job(const struct guest_run *g, struct gn_err *err)
@@ -80,21 +84,58 @@ static void release_database(struct guest_run *g)
 		gn_store_unprotect(g->db);
 }
 
+static void start_debugger(struct guest_run *g)
+{
+	const struct gn_run *run = g->run;
+	const struct gn_spawn_options o = { .name = "the command",
+					    .death_signal = SIGTERM,
+					    .keep = GN_FDS(0, 1, 2),
+					    .ret_pidfd = &g->debugger_fd };
+	struct gn_err err = { "" };
+
+	gn_progress_end(&g->run->progress);
+	g->limit = 0;
+	g->debugger = gn_spawn(&o, &err);
+	if (g->debugger < 0) {
+		gn_run_log(g->run, GN_LOG_ERROR, err.text);
+		gn_channel_send(g->channel, GN_MESSAGE_INTERRUPT, NULL, 0, NULL);
+	}
+	if (g->debugger)
+		return;
+	gn_log_set_file(-1);
+	gn_reset_signals();
+	gn_exec_share_pids(true);
+	const int status = gn_exec(run->dir.path, run->topology->nodes[run->replay.node].name,
+				   run->replay.command, &err);
+
+	if (status < 0 && *err.text)
+		gn_log(GN_LOG_ERROR, "%s", err.text);
+	_exit(status < 0 ? EXIT_FAILURE : status);
+}
+
+static void reap_debugger(struct guest_run *g)
+{
+	*g->run->replay.command_status = gn_exit_status(gn_reap(g->debugger));
+	close(gn_steal_fd(&g->debugger_fd));
+}
+
 static void handle_status(struct guest_run *g, const struct gn_channel_message *m)
 {
 	struct gn_status s;
 
-	if (gn_message_copy(m, &s, sizeof(s)) < 0)
+	if (gn_message_copy(m, &s, sizeof(s)) < 0 || g->debugger)
 		return;
 	s.phase[sizeof(s.phase) - 1] = '\0';
 	if (!g->watching && !g->run->environment.has_virtual_time && !strcmp(s.phase, "running")) {
 		g->watching = true;
 		gn_cpu_load_begin(&g->machine, GN_CPU_DESCENDANTS);
 	}
-	if (!g->run->has_database && !strcmp(s.phase, "running"))
+	if (!g->run->has_database && gn_has_word("running " GN_PHASE_DEBUGGING, s.phase))
 		guard_database(g);
 	if (gn_run_status(g->run, &s))
 		gn_channel_send(g->channel, GN_MESSAGE_INTERRUPT, &g->run->test->is_interrupted, 1, NULL);
+	if (g->run->replay.command && !strcmp(s.phase, GN_PHASE_DEBUGGING))
+		start_debugger(g);
 }
 
 /* What happens to the nodes while a stopped replay shuts down is not part of the run. */
@@ -234,13 +275,18 @@ static int wait_and_handle(struct guest_run *g, gn_time booted_by, struct gn_err
 {
 	struct pollfd fds[] = { { gn_channel_fd(g->channel), gn_channel_events(g->channel), 0 },
 				{ g->signals.fd, POLLIN, 0 },
-				{ gn_control_fd(g->run->control), POLLIN, 0 } };
+				{ gn_control_fd(g->run->control), POLLIN, 0 },
+				{ g->debugger_fd, POLLIN, 0 } };
 	const gn_time began = gn_now();
 	const bool is_silent = poll(fds, GN_ARRAY_LEN(fds), GN_CPU_LOAD_WINDOW / GN_MSEC) == 0;
 
 	g->spent += GN_MIN(gn_now() - began, GN_CPU_LOAD_WINDOW); /* a suspension does not count */
 	if (g->watching)
 		gn_cpu_load_poll(&g->machine);
+	if (fds[3].revents) {
+		reap_debugger(g);
+		gn_channel_send(g->channel, GN_MESSAGE_INTERRUPT, NULL, 0, NULL);
+	}
 	/* None of these calls blocks. */
 	int r = handle_signals(g, err);
 
@@ -393,6 +439,11 @@ static int boot_and_loop(struct guest_run *g, struct gn_err *err)
 	gn_forget_on_out_of_memory(g);
 	gn_control_set_channel(g->run->control, NULL);
 	g->vm = gn_vm_free(g->vm);
+	if (g->debugger_fd >= 0) {
+		if (!gn_wait_for(g->debugger_fd, POLLIN, gn_now() + SHUTDOWN_TIMEOUT))
+			kill(g->debugger, SIGKILL);
+		reap_debugger(g);
+	}
 	return cause ?: r;
 }
 
@@ -414,7 +465,13 @@ int gn_run_in_guest(struct gn_run *run, struct gn_err *err)
 	GN_CLEANUP(gn_free_p)
 	char *inputs =
 		run->environment.has_virtual_time ? gn_format("%s/" GN_INPUTS_FILE, run->dir.path) : NULL;
-	struct guest_run g = { run, db, inputs, .guard = -1, .signals = GN_SIGNALS_NONE, .end_by = GN_NEVER };
+	struct guest_run g = { run,
+			       db,
+			       inputs,
+			       .guard = -1,
+			       .debugger_fd = -1,
+			       .signals = GN_SIGNALS_NONE,
+			       .end_by = GN_NEVER };
 	int r = check_paths(run, err);
 
 	if (r == 0)

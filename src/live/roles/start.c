@@ -194,7 +194,7 @@ static void settle_node_data(const struct gn_run *r, const char *keep, int statu
 
 	if (keep && gn_has_word(status ? "never" : "never failed", keep))
 		gn_node_data_remove(r->dir.path);
-	const uint64_t size = r->wanted.quiet ? 0 : gn_node_data_size(r->dir.path);
+	const uint64_t size = r->wanted.quiet || r->wanted.no_summary ? 0 : gn_node_data_size(r->dir.path);
 
 	if (size >= LARGE)
 		printf("node data: %.0f MB in %s%s\n", (double)size / MB, r->dir.shown,
@@ -252,7 +252,7 @@ int gn_live_run(const struct gn_live_options *o, struct gn_err *err)
 		gn_run_end_failed_start(&run, o, r, err);
 	if (r > 0)
 		gn_fail(err, r, "%s", run.last_error.text);
-	if (r && !run.was_interrupted && *run.guest_usage && !o->replay.stops)
+	if (r && !run.was_interrupted && *run.guest_usage && !o->wanted.no_summary)
 		GN_FEATURES_DO(features, remark_on_failure, &run.environment, run.dir.path);
 	settle_node_data(&run, o->keep_data, r);
 	gn_result_dir_done(&run.dir);

@@ -56,18 +56,34 @@ static int64_t kind_of(const struct names *names, const char *line)
 	return (int64_t)h;
 }
 
-/* Execute @sql in @db with the row ID and the kind of each line of @run. */
-static int classify(sqlite3 *run, sqlite3 *db, const char *sql, struct gn_err *err)
+static struct names read_names(sqlite3 *run)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *insert = NULL;
 	struct names names = { 0 };
-	int r = gn_run_query(db, sql, &insert, err);
 
-	GN_EACH_ROW (q, run, "SELECT name FROM node WHERE EXISTS (SELECT 1 FROM output)", GN_NO_ARGS, r, err)
+	GN_EACH_OPTIONAL_ROW (q, run, "SELECT name FROM node WHERE EXISTS (SELECT 1 FROM output)", GN_NO_ARGS)
 		*GN_APPEND(names.hashes, names.n, names.cap) =
 			gn_hash_bytes(GN_HASH_START, gn_db_string(q, 0), strlen(gn_db_string(q, 0)));
 	if (names.n)
 		qsort(names.hashes, names.n, sizeof(*names.hashes), compare_hashes);
+	return names;
+}
+
+int64_t gn_explain_kind_of_line(sqlite3 *db, const char *line)
+{
+	const struct names names = read_names(db);
+	const int64_t kind = kind_of(&names, line);
+
+	free(names.hashes);
+	return kind;
+}
+
+/* Execute @sql in @db with the row ID and the kind of each line of @run. */
+static int classify(sqlite3 *run, sqlite3 *db, const char *sql, struct gn_err *err)
+{
+	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *insert = NULL;
+	struct names names = read_names(run);
+	int r = gn_run_query(db, sql, &insert, err);
+
 	GN_EACH_ROW (q, run, "SELECT rowid, line FROM output", GN_NO_ARGS, r, err) {
 		const int64_t kind = kind_of(&names, gn_db_string(q, 1));
 

@@ -23,6 +23,9 @@ int gn_explain_choose_finding(sqlite3 *db, struct gn_err *err);
  * @baseline, which may be NULL. */
 int gn_explain_classify_lines(sqlite3 *db, sqlite3 *baseline, struct gn_err *err);
 
+/* Return the kind of a single @line of the run @db. */
+int64_t gn_explain_kind_of_line(sqlite3 *db, const char *line);
+
 /* Fill `course` with the entries of the period, and `course_note` with what they lack. An entry is shown by
  * default if its column `weight` is at most 1. */
 int gn_explain_derive_course(sqlite3 *db, const struct gn_explain_options *o, bool has_baseline,

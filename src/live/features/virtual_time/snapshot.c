@@ -13,6 +13,8 @@
 #include "util/printable.h"
 #include "util/proc.h"
 #include "util/save.h"
+#include "live/features/virtual_time/stacks.h"
+#include "util/observer.h"
 
 enum { COMMAND_MAX = 100, ENDPOINT_MAX = 160 };
 
@@ -121,13 +123,17 @@ static void print_threads(pid_t pid, FILE *out)
 	fputc('\n', out);
 }
 
-/* A process that has executed nothing is one of gossipnet's own, and its name says which. */
-static void print_command(pid_t pid, FILE *out)
+/* A process that has executed nothing is one of gossipnet's own, and its name says which. Return: whether the
+ * process is a program. */
+static bool print_command(pid_t pid, FILE *out)
 {
 	char own[COMMAND_MAX], text[COMMAND_MAX];
 
 	gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/%d/cmdline", pid);
-	if (!*text || !strcmp(text, gn_proc_read(own, sizeof(own), AT_FDCWD, "/proc/self/cmdline"))) {
+	const bool is_own =
+		!*text || !strcmp(text, gn_proc_read(own, sizeof(own), AT_FDCWD, "/proc/self/cmdline"));
+
+	if (is_own) {
 		gn_proc_read(own, sizeof(own), AT_FDCWD, "/proc/%d/comm", pid);
 		snprintf(text, sizeof(text), "[%.*s]", (int)GN_MIN(strcspn(own, "\n"), (size_t)32), own);
 	} else {
@@ -135,10 +141,11 @@ static void print_command(pid_t pid, FILE *out)
 			text[i] = text[i] && text[i] != '\n' ? text[i] : ' ';
 	}
 	gn_make_printable(text);
-	fprintf(out, "  %s\n", text);
+	fprintf(out, is_own ? "  %s\n" : "  %s (PID %d)\n", text, gn_id_in_node(pid));
+	return !is_own;
 }
 
-static void print_node(struct emulation *e, const char *name, FILE *out)
+static void print_node(struct emulation *e, const char *name, pid_t failing, FILE *out)
 {
 	static const char *const tables[] = { "tcp", "tcp6", "udp", "udp6" };
 	struct stat node, its;
@@ -154,10 +161,13 @@ static void print_node(struct emulation *e, const char *name, FILE *out)
 		if (is_first)
 			fprintf(out, "%s\n", name);
 		is_first = false;
-		print_command(process.pid, out);
+		const bool is_program = print_command(process.pid, out);
+
 		print_threads(process.pid, out);
 		for (size_t i = 0; i < GN_ARRAY_LEN(tables); i++)
 			print_sockets(e->t, process.pid, tables[i], out);
+		if (is_program && !e->o->replay.command)
+			gn_stacks_print(process.pid, failing, out);
 	}
 	if (is_first)
 		fprintf(out, "%s\n  no process\n", name);
@@ -166,10 +176,13 @@ static void print_node(struct emulation *e, const char *name, FILE *out)
 static int print_nodes(const void *emulation, FILE *out, struct gn_err *err GN_UNUSED)
 {
 	struct emulation *e = (struct emulation *)emulation;
+	const struct gn_replay_options *o = &e->o->replay;
+	const pid_t failing = o->is_before_crash ? (pid_t)gn_observer_ask(GN_OBSERVER_NEXT_THREAD, 0) : 0;
 
 	for (uint32_t v = 0; v < e->t->n_nodes; v++)
-		if (e->t->nodes[v].kind == GN_HOST || e->t->nodes[v].program)
-			print_node(e, e->t->nodes[v].name, out);
+		if (o->node != GN_NONE ? v == o->node
+				       : e->t->nodes[v].kind == GN_HOST || e->t->nodes[v].program)
+			print_node(e, e->t->nodes[v].name, failing, out);
 	return 0;
 }
 

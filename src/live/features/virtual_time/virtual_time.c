@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "config/units.h"
 #include "live/features/virtual_time/snapshot.h"
@@ -17,13 +18,18 @@
 #include "topo/check.h"
 #include "util/printable.h"
 #include "util/proc.h"
+#include "live/features/virtual_time/stacks.h"
+#include "store/directory.h"
+#include "util/observer.h"
+#include "util/sysctl.h"
 
 #define DEFAULT_DATE 1893456000 /* 2030-01-01, after the times of the machine's files */
+#define CORES	     GN_VIRTUAL_RESULT "/" GN_CORES_DIR
 
 struct virtual_time {
 	int alarm;	       /* the kernel's parameter of that name */
 	gn_time limit_reached; /* when the real time was used up, or 0 */
-	struct gn_timer stop;
+	struct gn_timer stop, branch;
 };
 
 static bool is_used(const struct gn_topology *t)
@@ -63,10 +69,12 @@ static void init(struct gn_feature *f)
 	struct virtual_time *v = f->state = gn_alloc(1, sizeof(*v));
 
 	v->alarm = is_active(f) ? open(GN_VIRTUAL_PARAMETERS "/alarm", O_RDONLY | O_CLOEXEC) : -1;
+	if (is_active(f))
+		mkdir(CORES, 0755);
 }
 
-/* The kernel derives random numbers from the time and their order within that instant. What a capture has
- * drawn while it started must not shift those that follow. */
+/* The kernel derives its own random numbers from the time and their order within that instant. What a capture
+ * has drawn while it started must not shift those that follow. */
 static int leave_instant(struct gn_feature *f, struct gn_err *err GN_UNUSED)
 {
 	if (is_active(f))
@@ -156,31 +164,54 @@ static void on_stop(struct gn_timer *timer)
 
 	if (gn_snapshot_save(e, &why) < 0)
 		gn_emulation_fail(e, GN_FAILURE_ERROR, why.text);
-	gn_emulation_interrupt(e);
+	if (e->o->replay.command)
+		e->o->role->serve_debugger(e);
+	else
+		gn_emulation_interrupt(e);
+}
+
+static void on_branch(struct gn_timer *timer)
+{
+	struct emulation *e = timer->context;
+	const struct gn_branch *b = &e->o->replay.branch;
+
+	gn_store_meta_int(e->store, "continued_ns", (int64_t)b->at);
+	gn_live_faults_omit(e->faults, &b->omitted);
+	if (b->has_seed)
+		gn_observer_ask(GN_OBSERVER_BRANCH, b->seed);
 }
 
 static void set_start(struct gn_feature *f)
 {
 	const struct gn_replay_options *o = &f->e->o->replay;
 	struct virtual_time *v = f->state;
+	GN_CLEANUP(gn_free_p) char *zero = gn_format("%" PRIu64, f->e->start);
 
+	if (is_active(f))
+		gn_sysctl_write(GN_VIRTUAL_PARAMETERS "/zero", zero);
 	v->stop = (struct gn_timer){ .on_expire = on_stop, .context = f->e };
+	v->branch = (struct gn_timer){ .on_expire = on_branch, .context = f->e };
+	if (gn_branches(&o->branch))
+		gn_timer_set(&f->e->loop, &v->branch, f->e->start + o->branch.at);
 	if (o->stops)
 		gn_timer_set(&f->e->loop, &v->stop, f->e->start + o->stop_at);
 }
 
-static void end(struct gn_feature *f, bool has_failed GN_UNUSED)
+static void cancel_timers(struct gn_feature *f)
 {
 	struct virtual_time *v = f->state;
 
 	gn_timer_set(&f->e->loop, &v->stop, GN_NEVER);
+	gn_timer_set(&f->e->loop, &v->branch, GN_NEVER);
 }
 
 static void destroy(struct gn_feature *f)
 {
 	struct virtual_time *v = f->state;
 
-	end(f, true);
+	cancel_timers(f);
+	if (is_active(f) && rmdir(CORES) < 0)
+		gn_stacks_save_for_cores(CORES);
 	gn_close_p(&v->alarm);
 	free(v);
 }
@@ -247,7 +278,7 @@ const struct gn_feature_type gn_feature_virtual_time = {
 	.describe = describe,
 	.set_start = set_start,
 	.check_health = check_health,
-	.end = end,
+	.save = cancel_timers,
 	.write = write_digest,
 	.remark_on_failure = remark_on_failure,
 	.destroy = destroy,

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: MIT */
+#include "replay/failure.h"
+
+#include <string.h>
+
+#include "metrics/derive.h"
+#include "report/explain/steps.h"
+#include "util/printable.h"
+
+#define CRASHES "crash AS c WHERE kind IN ('unexpected', 'stopping')"
+/* The last words of a program are among the lines that it has written within 0.1 s of its crash. */
+#define LAST_LINES "output AS o, " CRASHES " AND o.node = c.node AND abs(o.t_ns - c.t_ns) < 1e8"
+
+static int64_t kind_of_reason(sqlite3 *db)
+{
+	struct gn_err reason;
+
+	return gn_run_meta(db, "failure_reason", reason.text, sizeof(reason.text))
+		       ? gn_explain_kind_of_line(db, reason.text)
+		       : 0;
+}
+
+/* A program announces an exit or an abort, but no other signal. */
+static void read_crash(sqlite3 *db, struct gn_run_failure *f)
+{
+	const struct gn_row at = GN_ROW(gn_ns(f->at));
+
+	GN_EACH_OPTIONAL_ROW (q, db, "SELECT status FROM " CRASHES " AND t_ns = ?", at)
+		gn_fail(&f->name, 0, "%s", gn_db_string(q, 0));
+	GN_EACH_OPTIONAL_ROW (q, db,
+			      "SELECT line FROM " LAST_LINES " AND c.t_ns = ? AND instr(line, c.output) = 1"
+			      " AND status NOT GLOB 'by signal [^6]*' ORDER BY o.rowid DESC LIMIT 1",
+			      at)
+		f->words = gn_explain_kind_of_line(db, gn_db_string(q, 0));
+}
+
+int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_err *err)
+{
+	static const char finding[] =
+		"SELECT metric, iif(metric = 'crash', reason, lower(substr(property, 1, 1)) || substr(property, 2)"
+		" || ifnull(': ' || reason, '')), iif(metric = 'command',"
+		" (SELECT text FROM command WHERE rowid = subject), name) FROM finding";
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	const int r = gn_result_open(dir, &db, err) ?: gn_run_derive_missing(db, err) ?: gn_explain_choose_finding(db, err);
+
+	if (r)
+		return r;
+	*ret = (struct gn_run_failure){ .node = GN_NONE };
+	const int64_t cut = gn_run_meta_int(db, "real_time_limit_reached_ns", INT64_MAX);
+
+	ret->at = ret->until = ret->end = (gn_time)GN_MAX(GN_MIN(gn_run_meta_int(db, "ended_ns", 0), cut), 0);
+	if (gn_run_meta(db, "failure_reason", ret->text.text, sizeof(ret->text.text)))
+		ret->kind = GN_FAILED_RUN;
+	GN_EACH_OPTIONAL_ROW (
+		q, db, "SELECT max(t_ns, 0), max(until_ns, 0), node FROM focus ORDER BY t_ns DESC LIMIT 1",
+		GN_NO_ARGS) {
+		ret->at = (gn_time)sqlite3_column_int64(q, 0);
+		ret->until = GN_MAX(ret->at, (gn_time)sqlite3_column_int64(q, 1));
+		ret->node = (uint32_t)sqlite3_column_int64(q, 2) - 1;
+		ret->has_witness = true;
+	}
+	GN_EACH_OPTIONAL_ROW (q, db, finding, GN_NO_ARGS) {
+		ret->kind = !strcmp(gn_db_string(q, 0), "command") ? GN_FAILED_COMMAND
+			    : strcmp(gn_db_string(q, 0), "crash")  ? GN_FAILED_CHECK
+			    : ret->has_witness			   ? GN_FAILED_PROGRAM
+								   : GN_FAILED_RUN;
+		gn_fail(&ret->text, 0, "%s", gn_db_string(q, 1));
+		gn_fail(&ret->name, 0, "%s", gn_db_string(q, 2));
+	}
+	if (ret->kind == GN_FAILED_PROGRAM)
+		read_crash(db, ret);
+	if (ret->kind == GN_FAILED_RUN)
+		ret->words = kind_of_reason(db);
+	gn_make_printable(ret->text.text);
+	return 0;
+}
+
+static bool has_crash(sqlite3 *db, const struct gn_run_failure *f)
+{
+	const struct gn_row status = GN_ROW(gn_text(f->name.text));
+	bool is_found = false;
+
+	GN_EACH_OPTIONAL_ROW (q, db,
+			      "SELECT output FROM " CRASHES " AND status = ?1"
+			      " UNION SELECT line FROM " LAST_LINES " AND status = ?1",
+			      status)
+		is_found =
+			is_found || !f->words || gn_explain_kind_of_line(db, gn_db_string(q, 0)) == f->words;
+	return is_found;
+}
+
+int gn_run_failure_recurs(const struct gn_run_failure *f, const char *dir, struct gn_err *err)
+{
+	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
+	int r = gn_result_open(dir, &db, err);
+	enum gn_recurrence result = GN_FAILURE_UNJUDGED;
+
+	if (r || f->kind == GN_FAILED_NOTHING)
+		return r ?: GN_FAILURE_GONE;
+	if (f->kind == GN_FAILED_PROGRAM)
+		return has_crash(db, f) ? GN_FAILURE_RECURS : GN_FAILURE_GONE;
+	if (f->kind == GN_FAILED_RUN)
+		return kind_of_reason(db) == f->words ? GN_FAILURE_RECURS : GN_FAILURE_GONE;
+	GN_EACH_ROW (q, db,
+		     f->kind == GN_FAILED_CHECK ? "SELECT title, outcome FROM grade"
+						: "SELECT text, outcome FROM command",
+		     GN_NO_ARGS, r, err) {
+		if (result == GN_FAILURE_RECURS ||
+		    strncmp(gn_db_string(q, 0), f->name.text, sizeof(f->name.text) - 1))
+			continue;
+		if (gn_has_word("failed error", gn_db_string(q, 1)))
+			result = GN_FAILURE_RECURS;
+		else if (!strcmp(gn_db_string(q, 1), "passed"))
+			result = GN_FAILURE_GONE;
+	}
+	return r ?: (int)result;
+}
