@@ -529,13 +529,19 @@ static ssize_t host_write(struct file *file, const char __user *buf, size_t len,
 	return n;
 }
 
+static void wake_listeners(void)
+{
+	is_readable = true;
+	wake_up_poll(&listeners, EPOLLIN);
+}
+
 /* fsync() waits until the host has sent something. */
 static int host_wait(struct file *file, loff_t start, loff_t end, int datasync)
 {
 	const int r = os_poll(1, &(int){ HOST_FD });
 
 	sampled = 0;
-	is_readable = true;
+	wake_listeners();
 	return min(r, 0);
 }
 
@@ -549,8 +555,7 @@ void virtual_time_hear_host(bool waits)
 	else if (os_nsecs() - heard < 20 * NSEC_PER_MSEC)
 		return;
 	heard = os_nsecs();
-	is_readable = true;
-	wake_up_poll(&listeners, EPOLLIN);
+	wake_listeners();
 }
 
 /* The caller of poll() must spin, so that no time passes. Only an epoll instance stays among the listeners.
