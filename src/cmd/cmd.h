@@ -51,6 +51,7 @@ struct gn_options {
 	bool strict;				     /* --strict */
 	const char *machine, *machines;		     /* --machine, --machines */
 	const char *on, *secret_file, *agent_image;  /* --on, --secret-file, --agent-image */
+	const char *save;			     /* --save */
 	const char *port;			     /* --port */
 	const char *runs, *findings, *maximize;	     /* --runs, --findings, --maximize; NULL if absent */
 	gn_dur budget;				     /* --for; 0 if absent */
@@ -115,7 +116,7 @@ struct gn_command_row {
 	ROW(replay, RUN, "replay", "RUN [-- CMD...]", "repeat a run in virtual time exactly, debug it, or vary its end", \
 	    "output at in from seed without bisect runs capture trust no-report", 1, 1) \
 	ROW(retest, RUN, "retest", "FINDING", "run a finding or a failed result as a regression test", \
-	    "output set runs cores shaper trust", 1, 1) \
+	    "output set runs cores save shaper trust", 1, 1) \
 	ROW(pack, RUN, "pack", "RUN", "put a run in virtual time and its files into an archive that replays elsewhere", \
 	    "output with", 1, 1) \
 	ROW(grade, RUN, "grade", "TOPO TASKS", "run a student's network and score it against an exercise", \
@@ -201,19 +202,20 @@ GN_COMMANDS(GN_PROTOTYPE)
 extern const struct gn_command_row gn_commands[];
 
 /*
- * Detect that the user passed the wrong kind of file, such as a result or another tool's file in place of
- * a topology. @expected is GN_FILE_TOPOLOGY or GN_FILE_STUDY. Return: -EINVAL with an explanation in @err
- * if @path is of another kind, otherwise 0.
+ * Detect that the user passed the wrong kind of file, such as a result or another tool's file in
+ * place of a topology. @expected is GN_FILE_TOPOLOGY or GN_FILE_STUDY. Return: -EINVAL with an
+ * explanation in @err if @path is of another kind, otherwise 0.
  */
 int gn_fail_other_file(const char *path, enum gn_file_kind expected, struct gn_err *err);
 
-/* Parse the options of command @c. Return: 0, with the index of the first argument in @ret_first; 1 if
+/* Parse the options of command @c. Return: 0, with the index of the first argument in @ret_first;
+ * 1 if
  * --help was given; -EINVAL with a message in @err. */
 int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o,
 		     int *ret_first, struct gn_err *err);
 
-/* Parse @text, the value of the @option, as an integer from @min to @max. If @text is NULL, *@ret keeps its
- * value. Return: 0 or -EINVAL. */
+/* Parse @text, the value of the @option, as an integer from @min to @max. If @text is NULL, *@ret
+ * keeps its value. Return: 0 or -EINVAL. */
 int gn_option_count(const char *option, const char *text, uint64_t min, uint64_t max, uint64_t *ret,
 		    struct gn_err *err);
 
@@ -228,8 +230,8 @@ void gn_options_print(const struct gn_command_row *c);
 /* Print only the names of the options of the subcommand @c, one per line. */
 void gn_options_print_names(const struct gn_command_row *c);
 
-/* If @word is an option of the subcommand @c that has a fixed set of values, print them, one per line.
- * Return: whether it is. */
+/* If @word is an option of the subcommand @c that has a fixed set of values, print them, one per
+ * line. Return: whether it is. */
 bool gn_options_print_values(const struct gn_command_row *c, const char *word);
 
 struct gn_topology;
@@ -244,8 +246,8 @@ enum gn_purpose {
 };
 
 /* Load the topology or Compose file @file, and apply the options that change it. Free the
- * result with gn_topology_free(). Return: 0; -ENOMEM; -EINVAL, with an empty message if the errors in the
- * file have been printed. */
+ * result with gn_topology_free(). Return: 0; -ENOMEM; -EINVAL, with an empty message if the
+ * errors in the file have been printed. */
 int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpose purpose,
 		    struct gn_topology **ret, struct gn_err *err);
 
@@ -261,12 +263,13 @@ int gn_check_virtual_time_user(struct gn_err *err);
 /* Refuse the options that need --on, or conflict with it. Return: 0 or -EINVAL. */
 int gn_options_check_on(const struct gn_options *o, struct gn_err *err);
 
-/* Return the options of the engine that runs @t, which was loaded from @file; see remote/agent/engine.h. */
+/* Return the options of the engine that runs @t, which was loaded from @file; see
+ * remote/agent/engine.h. */
 struct gn_engine_options gn_options_engine(const struct gn_options *o, const char *file,
 					   const struct gn_topology *t);
 
-/* Put the image @text into the cache. If it is a file, @ret_absolute receives @text with an absolute path,
- * which the caller frees; @ret_absolute may be NULL. */
+/* Put the image @text into the cache. If it is a file, @ret_absolute receives @text with an
+ * absolute path, which the caller frees; @ret_absolute may be NULL. */
 int gn_cache_add_image(const char *text, bool prints_id, char **ret_absolute, struct gn_err *err);
 
 /* Return the table row of the subcommand @name, or NULL if there is no such subcommand. */
@@ -281,13 +284,14 @@ void gn_print_command_help(const struct gn_command_row *c);
 /* Print the bundled example files that the subcommand @c accepts, if any, to standard output. */
 void gn_print_examples(const struct gn_command_row *c);
 
-/* Report @word as an unknown command, and suggest the command that was probably meant. Return: -EINVAL. */
+/* Report @word as an unknown command, and suggest the command that was probably meant. Return:
+ * -EINVAL. */
 int gn_fail_unknown_command(const char *word, struct gn_err *err);
 
 struct gn_proxy_config;
 /*
- * Load the proxy configuration file given with --config, if any, into @c. Message broker options on the
- * command line override the file. Return: 0, -ENOMEM or -EINVAL; @err is empty if the errors in the file
- * have already been printed.
+ * Load the proxy configuration file given with --config, if any, into @c. Message broker options
+ * on the command line override the file. Return: 0, -ENOMEM or -EINVAL; @err is empty if the
+ * errors in the file have already been printed.
  */
 int gn_options_load_proxy(const struct gn_options *o, struct gn_proxy_config *c, struct gn_err *err);

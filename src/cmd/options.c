@@ -214,6 +214,7 @@ static const struct option_row {
 	  .parse = parse_for },
 	{ 0, "runs", "N",
 	  "extend a study to N runs; stop a retest or a hunt after N (hunt: 10000 without --for)", TO(runs) },
+	{ 0, "save", "FILE", "also write the test to FILE, with relative paths, for a repository", TO(save) },
 	{ 0, "findings", "N", "stop the hunt after N findings", TO(findings) },
 	{ 0, "strict", NULL, "fail a hunt whose budget is too short for its opening scenarios", TO(strict) },
 	{ 0, "maximize", "METRIC", "search for the worst value of a metric, such as outage or t100",

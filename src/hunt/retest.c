@@ -26,12 +26,11 @@ struct tally {
 	const struct gn_trial *trials;
 	struct gn_trial_outcome *outcomes;
 	bool *is_done;
-	uint64_t own;	     /* mask of the finding's property */
-	uint32_t n, counted; /* runs */
-	uint32_t needed;     /* passes */
-	uint32_t passed, failed,
-		recurred; /* variations; @recurred are the failures of the finding's property */
-	uint32_t first_failed, first_unjudged;
+	uint64_t own;		 /* mask of the finding's property */
+	uint32_t n, counted;	 /* runs */
+	uint32_t needed;	 /* passes */
+	uint32_t passed, failed; /* variations */
+	uint32_t first_unjudged;
 	bool is_interrupted;
 };
 
@@ -60,7 +59,7 @@ static bool is_measuring(const struct tally *y)
 	const struct gn_retest_plan *p = &y->t->plan;
 
 	return p->failed < GN_RATE_FAILURES &&
-	       (y->outcomes->broken & y->own || (p->time == GN_RETEST_REAL && y->recurred));
+	       (y->outcomes->broken & y->own || (p->time == GN_RETEST_REAL && y->t->recurred));
 }
 
 static bool is_decided(const struct tally *y)
@@ -70,8 +69,8 @@ static bool is_decided(const struct tally *y)
 	const uint32_t variations = y->counted - 1;
 
 	if (is_measuring(y))
-		return y->recurred >= GN_RATE_FAILURES || variations >= MEASURING_RUNS;
-	if (y->first_failed != GN_NONE)
+		return y->t->recurred >= GN_RATE_FAILURES || variations >= MEASURING_RUNS;
+	if (y->t->first_failed != GN_NONE)
 		return y->failed >= GN_RATE_FAILURES || variations >= y->needed;
 	return y->passed >= y->needed || variations - y->passed >= PASSES_MIN + UNJUDGED_PER_PASS * y->passed;
 }
@@ -81,15 +80,15 @@ static void count_run(struct tally *y, uint32_t i)
 	const struct gn_trial_outcome *o = &y->outcomes[i];
 
 	if (o->broken) {
-		y->first_failed = GN_MIN(y->first_failed, i);
+		y->t->first_failed = GN_MIN(y->t->first_failed, i);
 		y->failed += i > 0;
-		y->recurred += i && o->broken & y->own;
+		y->t->recurred += i && o->broken & y->own;
 	} else if ((o->held & y->own) == y->own) {
 		y->passed += i > 0;
 	} else {
 		y->first_unjudged = GN_MIN(y->first_unjudged, i);
 	}
-	if (i != y->first_failed && i != y->first_unjudged)
+	if (i != y->t->first_failed && i != y->first_unjudged)
 		gn_tree_remove(y->trials[i].keep);
 }
 
@@ -137,13 +136,13 @@ static void print_counts(const struct tally *y, FILE *out)
 	const struct gn_retest_plan *p = &y->t->plan;
 	const uint32_t n = y->counted - 1;
 
-	if (y->first_failed != GN_NONE)
-		print_run(y, y->first_failed, out);
+	if (y->t->first_failed != GN_NONE)
+		print_run(y, y->t->first_failed, out);
 	if (y->first_unjudged != GN_NONE)
 		print_run(y, y->first_unjudged, out);
 	fprintf(out, "this program failed in %u of %u %s", y->failed, n, gn_retest_runs_name(p));
-	if (y->failed > y->recurred)
-		fprintf(out, ", in %u of them only with another property", y->failed - y->recurred);
+	if (y->failed > y->t->recurred)
+		fprintf(out, ", in %u of them only with another property", y->failed - y->t->recurred);
 	if (n > y->passed + y->failed)
 		fprintf(out, "; %u could not be judged", n - y->passed - y->failed);
 	fputc('\n', out);
@@ -155,7 +154,7 @@ static enum gn_retest_result conclude(const struct tally *y, FILE *out)
 {
 	const double p = p_value(&y->t->plan, y->passed);
 
-	if (y->first_failed != GN_NONE) {
+	if (y->t->first_failed != GN_NONE) {
 		fputs("retest: FAILED\n", out);
 		return GN_RETEST_FAILED;
 	}
@@ -194,11 +193,7 @@ static int execute(struct tally *y, FILE *out, struct gn_err *err)
 	print_counts(y, out);
 	const enum gn_retest_result result = conclude(y, out);
 
-	t->has_measured = is_measuring(y) && y->counted - 1 > t->plan.of;
-	if (t->has_measured) {
-		t->plan.failed = y->recurred;
-		t->plan.of = y->counted - 1;
-	}
+	t->measured = is_measuring(y) && y->counted - 1 > t->plan.of ? y->counted - 1 : 0;
 	return (int)result;
 }
 
@@ -226,9 +221,7 @@ int gn_retest_run(struct gn_retest *t, FILE *out, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) struct gn_trial *trials = gn_alloc(n, sizeof(*trials));
 	GN_CLEANUP(gn_free_p) struct gn_trial_outcome *outcomes = gn_alloc(n, sizeof(*outcomes));
 	GN_CLEANUP(gn_free_p) bool *is_done = gn_alloc(n, sizeof(*is_done));
-	struct tally y = {
-		t, trials, outcomes, is_done, .n = n, .first_failed = GN_NONE, .first_unjudged = GN_NONE
-	};
+	struct tally y = { t, trials, outcomes, is_done, .n = n, .first_unjudged = GN_NONE };
 	uint64_t eventual = 0;
 
 	for (uint32_t p = 0; p < s->n_properties; p++) {
@@ -247,6 +240,7 @@ int gn_retest_run(struct gn_retest *t, FILE *out, struct gn_err *err)
 					       gn_arena_format(&arena, "%s/%u", t->dir, i),
 					       .variation = s->retest.time == GN_RETEST_REAL ? 0 : i,
 					       .may_be_slow = eventual & ~y.own };
+	t->first_failed = GN_NONE;
 	t->plan = checked_plan(s, trials);
 	y.needed = passes_needed(&t->plan);
 	return execute(&y, out, err);

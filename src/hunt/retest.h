@@ -18,10 +18,13 @@ struct gn_retest {
 	void *context;
 	int (*on_progress)(void *context, const struct gn_status *s); /* as for a hunt */
 
-	/* The subject's plan, with the rate of this retest if @has_measured. That requires that the finding
-	 * itself has failed again, and that the plan lacked a good measurement. */
-	struct gn_retest_plan plan;
-	bool has_measured;
+	/* The remaining members are results. */
+	struct gn_retest_plan plan; /* that of the subject, without a rate that no longer counts */
+	uint32_t first_failed;	    /* a run, which names its directory in @dir; or GN_NONE */
+	uint32_t recurred;	    /* the variations that broke the finding's property */
+	/* The number of all variations if the finding itself has failed again, and they improve on the rate
+	 * in @plan; otherwise 0. */
+	uint32_t measured;
 };
 
 /* Execute the runs, and print a summary to @out. Return: enum gn_retest_result or -Exxx. */

@@ -404,6 +404,7 @@ int gn_subject_new(const struct gn_topology *t, const struct gn_subject_options 
 					    .protocol_at = o->load.protocol_at,
 					    .profile_dir = o->load.profile_dir,
 					    .read_table = o->load.read_table,
+					    .is_replay = o->load.is_replay,
 					    .live = o->live };
 	int r = derive_topology(s, t, err);
 

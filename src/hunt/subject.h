@@ -38,6 +38,7 @@ struct gn_subject_options {
 	bool trust;
 	/* If not NULL, the topology is a finding: it gets no default checks, and needs all of its faults. */
 	const struct gn_retest_plan *retest;
+	const struct gn_live_options *original; /* the options with which live runs begin, or NULL */
 	/* The options with which the topology was loaded. Trials use its hooks and its root directory. */
 	struct gn_load_options load;
 };

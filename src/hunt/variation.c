@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "config/hunt_keys.h"
+#include "config/relocation.h"
 #include "config/scalar.h"
 #include "config/units.h"
+#include "util/log.h"
 #include "util/rand.h"
 #include "util/save.h"
 
@@ -128,6 +130,64 @@ uint32_t gn_variation_digest(const struct gn_retest_plan *plan, const char *text
 		if (gn_has_word("schedule duration checks", y->key))
 			sum += hash_tree(GN_HASH_START, y);
 	return (uint32_t)(sum >> 32);
+}
+
+static const char *relative_path(struct document *d, const char *path, const char *dir)
+{
+	char *common = gn_arena_format(&d->arena, "%s", dir[1] ? dir : "");
+	const char *up = ".";
+
+	for (; !gn_is_below(path, common); *strrchr(common, '/') = '\0')
+		up = up[1] ? gn_arena_format(&d->arena, "../%s", up) : "..";
+	return gn_arena_format(&d->arena, "%s%s", up, path + strlen(common));
+}
+
+/* Return the absolute path of the machine that @y holds, or NULL. That of an image follows its transport. */
+static const char *path_in(const struct gn_yaml *parent, const struct gn_yaml *y)
+{
+	if (y->kind != GN_YAML_SCALAR || !y->key)
+		return NULL;
+	if (!strcmp(y->key, "image"))
+		return strstr(y->text, ":/") && !strstr(y->text, "://") ? strchr(y->text, '/') : NULL;
+	return *y->text == '/' && (gn_has_word("folder protocol distribution trace source build context",
+					       y->key) ||
+				   !strcmp(parent->key ?: "", strcmp(y->key, "file") ? "files" : "gossip"))
+		       ? y->text
+		       : NULL;
+}
+
+/* Return a path outside the directory @project, or NULL. */
+static const char *make_relative(struct document *d, struct gn_yaml *parent, const char *project,
+				 const char *dir)
+{
+	const char *outside = NULL;
+
+	for (struct gn_yaml *y = parent->first; y; y = y->next) {
+		const char *written = path_in(parent, y),
+			   *path = written ? gn_yaml_relocated(y) ?: written : NULL;
+
+		if (!path && !gn_has_word("environment args", y->key ?: "-"))
+			outside = make_relative(d, y, project, dir) ?: outside;
+		else if (path && (gn_is_below(path, project) || gn_is_below(project, path)))
+			y->text = gn_arena_format(&d->arena, "%.*s%s", (int)(written - y->text), y->text,
+						  relative_path(d, path, dir));
+		else
+			outside = path ?: outside;
+	}
+	return outside;
+}
+
+char *gn_portable_text(const char *text, const char *dir)
+{
+	GN_CLEANUP(document_done) struct document d = { 0 };
+	GN_CLEANUP(gn_free_p) char *project = getcwd(NULL, 0);
+	struct gn_yaml *tree = parse(&d, text);
+	const char *outside = project ? make_relative(&d, tree, project, dir) : NULL;
+
+	if (outside)
+		gn_log(GN_LOG_WARNING, "the finding uses %s, which is outside the working directory",
+		       outside);
+	return gn_yaml_emit(tree);
 }
 
 static struct gn_yaml *tree_of(struct document *d, const struct gn_retest_plan *p)

@@ -164,15 +164,17 @@ int gn_watch_run(struct gn_watch *w, struct gn_err *err)
 	if (w->control == MAP_FAILED)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	w->control->ends_at_crash = s->crash != GN_NONE && !s->metric;
-	const struct gn_live_options o = { .topology = w->topology,
-					   .output = w->dir,
-					   .kernel = s->options.kernel,
-					   .shaper = s->options.shaper,
-					   .trust = s->options.trust,
-					   .wanted = { .quiet = true, .no_report = true },
-					   .control = w->control,
-					   .replay.is_stepped = w->probe,
-					   .context = w };
+	struct gn_live_options o = s->options.original ? *s->options.original : (struct gn_live_options){ 0 };
+
+	o.topology = w->topology;
+	o.output = w->dir;
+	o.kernel = s->options.kernel;
+	o.shaper = s->options.shaper ?: o.shaper;
+	o.trust = s->options.trust;
+	o.wanted = (struct gn_result_options){ .quiet = true, .no_report = true };
+	o.control = w->control;
+	o.replay.is_stepped = w->probe;
+	o.context = w;
 	const int r = gn_study_run_live(&o, w->probe ? probe_run : poll_run, err);
 
 	munmap(w->control, sizeof(*w->control));

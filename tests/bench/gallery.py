@@ -8,6 +8,9 @@ entry reproduces in 70% of its runs, and each control passes in all.
 
 `hunt` removes the schedule, and hunts each entry, or each control, once per seed until the first finding.
 The exit status is 1 if a hunt ends with an error, or if a control has a finding.
+
+`retest` hunts each entry in virtual time, and runs its first finding as a regression test. The exit status
+is 1 unless each test fails on the entry and passes on the control.
 """
 import argparse
 import json
@@ -54,6 +57,7 @@ TRADE_OFFS = {
     "redis-sentinel": [LOST, r"\+switch-master"],
 }
 ENTRIES = DEFECTS | TRADE_OFFS
+CHEAPEST = ["memberlist-split", "nats-lazy-sync", "redis-empty-master", "redis-sentinel", "redis-torn-log"]
 
 
 def gossipnet(verb, name, control, seed, work, *options):
@@ -173,6 +177,36 @@ def hunt(args, work):
             pool.shutdown(cancel_futures=True)
 
 
+def retest_once(finding, output, *options):
+    """Return the exit status, and a cell with the verdict, the failed variations and the time."""
+    shutil.rmtree(output, ignore_errors=True)
+    start = time.monotonic()
+    done = subprocess.run([GN, "retest", finding, "-o", output, *options], capture_output=True, text=True)
+    output.with_suffix(".log").write_text(done.stderr + done.stdout)
+    found = re.search(r"^this program failed in (\d+ of \d+).*^retest: (\w+)", done.stdout, re.M | re.S)
+    text = f"{found[2].lower()}, {found[1]}" if found else "error"
+    return done.returncode, f"{text}, {time.monotonic() - start:.0f} s"
+
+
+def retest(args, work):
+    good = True
+    heading("entry", "finding", "broken version", "control")
+    for name in args.entries:
+        status, result = gossipnet("hunt", name, False, SEED_DISTANCE, work,
+                                   "--set", "schedule=[]", "--findings", "1", "--virtual-time")
+        if status != FINDINGS:
+            complain(result)
+            good = False
+            continue
+        finding = json.loads((result / "hunt.json").read_text())["findings"][0]
+        saved = (result / finding["file"]).with_suffix("")
+        statuses, cells = zip(retest_once(saved, work / f"{name}-broken"),
+                              retest_once(saved, work / f"{name}-control", *CONTROL))
+        row(name, describe(name, result, finding), *cells)
+        good &= statuses == (FINDINGS, 0)
+    return good
+
+
 def seeds(text):
     return [int(seed) for seed in text.split(",")]
 
@@ -187,9 +221,12 @@ def main():
     hunts.add_argument("--for", dest="time", default="15m", help="the time of each hunt (default: 15m)")
     hunts.add_argument("--jobs", type=int, default=1, help="hunts at a time (default: 1)")
     hunts.add_argument("--controls", action="store_true", help="hunt the controls instead")
+    retests = commands.add_parser("retest")
+    retests.add_argument("entries", nargs="*", default=CHEAPEST, help="default: five cheap ones")
+    for command in runs, hunts, retests:
+        command.add_argument("--keep", type=Path, metavar="DIR", help="keep logs, hunts and unexpected runs")
     for command in runs, hunts:
         command.add_argument("entries", nargs="*", default=list(ENTRIES), help="default: all")
-        command.add_argument("--keep", type=Path, metavar="DIR", help="keep logs, hunts and unexpected runs")
         command.add_argument("--virtual-time", dest="time_options", action="append_const", default=[],
                              const="--virtual-time")
     args = parser.parse_args()
@@ -200,7 +237,7 @@ def main():
     with tempfile.TemporaryDirectory() as temporary:
         work = args.keep or Path(temporary)
         work.mkdir(parents=True, exist_ok=True)
-        return 0 if {"run": run, "hunt": hunt}[args.command](args, work) else 1
+        return 0 if {"run": run, "hunt": hunt, "retest": retest}[args.command](args, work) else 1
 
 
 if __name__ == "__main__":

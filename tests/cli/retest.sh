@@ -50,6 +50,10 @@ retest "an ordinary topology" 2 'lacks the key retest' one-way.yaml
 gn sim one-way.yaml -q -o healthy
 retest "a result that passed" 2 'records no failed check' healthy
 
+retest "a test is saved" 3 FAILED $dir --runs 1 --save tests/deep/saved.yaml
+has "with a relative path" "$(<tests/deep/saved.yaml)" 'protocol: \.\./\.\./one-way.so'
+retest "and with its rate" 0 '^retest: passed' tests/deep/saved.yaml --set gossip.fixed=true
+
 for line in '^    The check "``` <b>@all' '^ +[0-9.]+ s  .*cut.*until' '^    gossipnet sim disagreement.yaml$' "recurred in $rate"; do
 	has "README.md has $line" "$(<$dir/README.md)" "$line"
 done

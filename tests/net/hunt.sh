@@ -97,6 +97,8 @@ check "with a capture" test -s results/once/hunt/crash/packets.pcapng
 has "and identifies the programs" "$(cat results/once/hunt/crash/SHA256SUMS)" "^$(sha256sum "$(realpath /bin/sh)")$"
 as_user 0 gossipnet run results/once/hunt/crash/crash.yaml -q 2>/dev/null
 same "gossipnet run fails with that file" $? 1
+has "a retest knows the rate of the repeats" "$(as_user 0 gossipnet retest results/once/hunt/crash --runs 1 2>&1)" \
+	'^the broken program failed in 10 of 10$'
 
 out=$(as_user 0 gossipnet hunt once.yaml --set 'nodes.n.command=exit 1' -o broken 2>&1)
 has "a program that does not start is an error, not a finding" "$? $(tail -1 <<<"$out")" '^1 .*even without faults'

@@ -11,6 +11,7 @@ enum { SCHEDULES = 20 };
 typedef bool rule(const struct gn_candidate *c, bool is_final);
 
 static rule *crashes;
+static bool is_exact, only_kills_act;
 
 int gn_hunter_execute(struct gn_hunter *h GN_UNUSED, struct gn_hunter_runs *runs,
 		      struct gn_err *err GN_UNUSED)
@@ -19,6 +20,9 @@ int gn_hunter_execute(struct gn_hunter *h GN_UNUSED, struct gn_hunter_runs *runs
 		const bool crashed = crashes(&runs->candidates[i], runs->keeps);
 
 		runs->outcomes[i] = (struct gn_trial_outcome){ .held = !crashed, .broken = crashed };
+		for (uint32_t k = 0; only_kills_act && k < runs->candidates[i].faults.n; k++)
+			runs->outcomes[i].notes.futile |=
+				(uint32_t)(runs->candidates[i].faults.all[k].kind != GN_DRAWN_KILL) << k;
 	}
 	return 0;
 }
@@ -73,17 +77,18 @@ static void investigate(rule *r, uint32_t fewest, uint32_t most, uint32_t failur
 	crashes = r;
 	for (int i = 0; i < SCHEDULES; i++) {
 		GN_CLEANUP(gn_free_p) struct gn_hunt_result *result = gn_alloc(1, sizeof(*result));
-		struct gn_hunter h = { &o, result, .live = true };
+		struct gn_hunter h = { &o, result, .live = true, .is_exact = is_exact };
 		struct gn_finding *f = result->findings;
 
 		f->shrunk.duration = o.space->duration;
-		while (!has_kill(&f->shrunk))
+		while (!has_kill(&f->shrunk) || (only_kills_act && !r(&f->shrunk, false)))
 			gn_space_draw(o.space, &random, &f->shrunk.faults);
 		assert_int_equal(gn_hunter_complete_finding(&h, 0, NULL), 0);
 		assert_int_equal(result->n_findings, 1);
 		assert_in_range(f->shrunk.faults.n, fewest, most);
 		assert_int_equal(has_kill(&f->shrunk), most > 0);
 		assert_int_equal(f->failures, failures);
+		assert_int_equal(f->outcome.notes.futile, 0);
 		free(h.shapes);
 	}
 	gn_space_free(o.space);
@@ -129,6 +134,22 @@ static void a_rare_failure_blames_no_needless_fault(void **state GN_UNUSED)
 	investigate(kill_only_seems_to_matter, 0, 0, 5);
 }
 
+/* The other faults have no effect, but a kill fails without them only by luck. */
+static bool kill_in_a_shifted_run(const struct gn_candidate *c, bool is_final)
+{
+	return has_kill(c) &&
+	       (gn_faults_kinds(&c->faults) != 1u << GN_DRAWN_KILL || c->seed == 7 || is_final);
+}
+
+static void a_finding_has_no_fault_without_an_effect(void **state GN_UNUSED)
+{
+	only_kills_act = is_exact = true;
+	investigate(kill_in_a_shifted_run, 1, 1, 2);
+	is_exact = false;
+	investigate(kill_in_a_shifted_run, 1, 1, 10);
+	only_kills_act = false;
+}
+
 static void a_hunt_of_mostly_invalid_runs_does_not_pass(void **state GN_UNUSED)
 {
 	GN_CLEANUP(gn_free_p) struct gn_hunt_result *r = gn_alloc(1, sizeof(*r));
@@ -148,6 +169,7 @@ int main(void)
 		cmocka_unit_test(a_misled_shrinker_falls_back),
 		cmocka_unit_test(a_rare_failure_keeps_its_cause),
 		cmocka_unit_test(a_rare_failure_blames_no_needless_fault),
+		cmocka_unit_test(a_finding_has_no_fault_without_an_effect),
 		cmocka_unit_test(a_hunt_of_mostly_invalid_runs_does_not_pass),
 	};
 
