@@ -19,10 +19,10 @@
 #include <linux/siphash.h>
 #include <linux/sort.h>
 #include <linux/statfs.h>
-#include <virtual_time.h>
+#include <virtual_thread.h>
 #include "../../../fs/hostfs/hostfs.h"
 
-#define is_debugger() (is_observer() && current->self_exec_id > 1)
+#define is_debugger() (thread_of(current)->is_debugger)
 #define SURELY	      (GFP_KERNEL | __GFP_NOFAIL)
 
 enum { WAS_SEEN = 1, WAS_READ = 2, FALLS_BACK = 4, LISTS_MACHINE = 8 }; /* as in enum gn_input_flag */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "replay/original.h"
 
+#include <libgen.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -91,6 +92,15 @@ static char *default_output(const char *dir, struct gn_err *err)
 	return gn_steal_ptr(&other);
 }
 
+static bool has_bind_mounts(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		for (uint32_t i = 0; gn_container_of(t, v) && i < gn_container_of(t, v)->n_volumes; i++)
+			if (gn_container_of(t, v)->volumes[i].type == GN_VOLUME_BIND)
+				return true;
+	return false;
+}
+
 int gn_original_prepare(struct gn_original *o, const char *output, bool trust, struct gn_err *err)
 {
 	struct gn_err why;
@@ -107,6 +117,9 @@ int gn_original_prepare(struct gn_original *o, const char *output, bool trust, s
 					   .inputs = o->view.now.n ? &o->view.now : NULL };
 	if (gn_run_meta_is(o->db, "shaper", "user") && gn_run_meta_is(o->db, "shaper_reason", ""))
 		o->run.shaper = "user"; /* the original had that option */
+	if (has_bind_mounts(o->topology) && strcmp(o->dir, gn_inputs_fact(&o->view.then, "result")))
+		gn_log(GN_LOG_INFO,
+		       "bind mounts have the files of the original, even in a copy of its project");
 	gn_containers_adopt(*o->view.archive ? o->dir : NULL);
 	return *o->view.archive ? 0 : gn_containers_recall(o->topology, o->dir, trust, err);
 }
@@ -141,20 +154,39 @@ static void compare_fact(struct changes *c, const char *what, const char *then, 
 static void print_facts(struct changes *c, const struct gn_original *o, const struct gn_inputs *used)
 {
 	const struct gn_view *v = &o->view;
-	const struct gn_program_user u = gn_invoking_user();
-	GN_CLEANUP(gn_free_p) char *user = gn_format("%u:%u", u.uid, u.gid);
 	char build[128] = "";
 
 	gn_run_meta(o->db, "build", build, sizeof(build));
 	compare_fact(c, "the version of gossipnet", *build ? build : "an unknown one", gn_exact_version);
 	if (!v->then.n)
-		print_change(c, "possibly a file or the user, which the original has not recorded");
+		print_change(
+			c, "possibly the user or a file at the original's paths, which it has not recorded");
 	compare_fact(c, "the build of the kernel", gn_inputs_fact(&v->then, "kernel"),
 		     gn_inputs_fact(used, "kernel"));
 	compare_fact(c, "the processor", gn_inputs_fact(&v->then, "processor"),
 		     gn_inputs_fact(used, "processor"));
+}
+
+/* These changes are hidden from the programs. */
+static void print_places(struct changes *c, const struct gn_view *v)
+{
+	const struct gn_program_user u = gn_invoking_user();
+	GN_CLEANUP(gn_free_p) char *user = gn_format("%u:%u", u.uid, u.gid);
+	GN_CLEANUP(gn_free_p) char *project = gn_strdup(v->project);
+	const char *parent = dirname(project);
+
 	compare_fact(c, "the user (which the programs do not see)", gn_inputs_fact(&v->then, "user"), user);
 	compare_fact(c, "the directory of the project", v->project, *v->archive ? "" : v->present);
+	for (size_t i = 0; !*v->archive && !gn_is_below(v->present, parent) && i < v->now.n; i++) {
+		const struct gn_run_input *in = &v->now.all[i];
+
+		if (gn_input_has_contents(in) && gn_is_below(in->source, parent)) {
+			print_change(c,
+				     "the project has left %s, but still gets files from there, such as %s",
+				     parent, in->source);
+			break;
+		}
+	}
 }
 
 /* Name the first entry in which two sorted listings differ. */
@@ -188,6 +220,9 @@ static void print_files(struct changes *c, const struct gn_view *v, const struct
 		}
 	const bool is_unexplained = differs && c->n == before;
 
+	if (is_unexplained)
+		compare_fact(c, "the system whose libraries gossipnet's clients use",
+			     gn_inputs_fact(&v->then, "system"), gn_inputs_fact(used, "system"));
 	for (size_t i = 0; i < used->n; i++) {
 		const struct gn_run_input *now = &used->all[i], *then = gn_inputs_find(&v->then, now->path);
 		const bool was_read = then && then->flags & GN_INPUT_READ;
@@ -209,6 +244,9 @@ unsigned gn_original_print_changes(const struct gn_original *o, const char *repl
 
 	if (gn_inputs_read(replay, &used))
 		used.n = 0;
+	print_places(&c, &o->view);
+	const unsigned harmless = c.n;
+
 	print_facts(&c, o, &used);
 	print_files(&c, &o->view, &used,
 		    !gn_result_open(replay, &db, NULL) &&
@@ -216,7 +254,7 @@ unsigned gn_original_print_changes(const struct gn_original *o, const char *repl
 			    !gn_run_meta_is(o->db, "system_calls_digest", digest));
 	if (c.n > CHANGES_MAX)
 		fprintf(out, "changed: %u more files\n", c.n - CHANGES_MAX);
-	return c.n;
+	return c.n - harmless;
 }
 
 void gn_original_done(struct gn_original *o)

@@ -28,7 +28,8 @@ int gn_original_open(const char *name, struct gn_original *ret, struct gn_err *e
 /* Fill in o->run, once the caller has loaded o->topology. @output may be NULL. Return: 0 or -Exxx. */
 int gn_original_prepare(struct gn_original *o, const char *output, bool trust, struct gn_err *err);
 
-/* Print a line for each input in which the result in @replay differs from @o. Return: the number of lines. */
+/* Print a line for each input in which the result in @replay differs from @o. Return: the number of those
+ * that can make it inexact. */
 unsigned gn_original_print_changes(const struct gn_original *o, const char *replay, FILE *out);
 
 void gn_original_done(struct gn_original *o);

@@ -168,6 +168,8 @@ int gn_view_open(const char *result, struct gn_view *v, struct gn_err *err)
 	const int r = gn_inputs_read(result, &v->then);
 	const char *root = TEXT(v, "%s/" GN_ARCHIVE_ROOT, result);
 
+	if (access(root, F_OK) && gn_ends_with(result, ".unpacked/replay"))
+		root = TEXT(v, "%s/../" GN_ARCHIVE_ROOT, result);
 	v->archive = access(root, F_OK) ? gn_inputs_fact(&v->then, "archive") : root;
 	v->present = v->project = gn_inputs_fact(&v->then, "project");
 	if (r == -ENOENT && !*v->archive)

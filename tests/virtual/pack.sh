@@ -58,7 +58,9 @@ b/app/data is missing
 b/app/optional is new
 b/etc/neighbor has other contents"
 has "its programs get them" "$(output b/result/replay | tr '\n' ' ')" 'two two optional'
-has "such a result is not packed" "$(gn pack b/result 2>&1) $(ls)" 'copied has other contents, so the archive would not'
+has "such a result is not packed" "$(gn pack b/result 2>&1)" 'copied has other contents, so the archive would not'
+rm -r b/etc
+has "a neighbor that the copy lacks is named" "$(changes "$(again b/result)")" 'still gets files .* a/etc/neighbor$'
 
 cp -r a/result alone
 sed -i 's/Linux version/Linux by another compiler/; s/\x00processor\x00/&\x1b/' alone/inputs
@@ -93,6 +95,9 @@ has "and named" "$said" '^changed: .*/p.sh has other contents'
 has "as is a file of the machine" "$said" '^changed: .*/factor is not in the archive'
 gn pack bug.unpacked/replay -o edited.tar.zst >/dev/null
 has "that replay can be packed in turn" "$(again edited.tar.zst)" '^replay: exact'
+cp /bin/true "$(find edited.unpacked/root -name factor)"
+has "a debugger executes the machine's files, and reads those of the programs" \
+	"$(gn replay edited.unpacked -q --at 1s --in a -- sh -c 'cmp /bin/factor /bin/true && factor 15' 2>&1)" '^15: 3 5'
 echo broken >"$(find edited.unpacked -name libc.so.6)"
 has "gossipnet does not need the archive's libraries" "$(again edited.unpacked)" 'node a.*127'
 sed -i 's/^\( *\)command:/\1user: root\n&/; s/, command:/, user: root&/' bug.unpacked/topology.yaml

@@ -87,13 +87,16 @@ static void add_facts(struct gn_inputs *list, const struct gn_topology *t, const
 					 { "project", project },
 					 { "result", result },
 					 { "archive" } };
-	char text[1024] = "", model[128] = "";
+	char text[1024] = "", model[128] = "", system[128] = "";
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(facts); i++)
 		gn_inputs_set_fact(list, facts[i][0], given ? gn_inputs_fact(given, facts[i][0]) : facts[i][1] ?: "");
 	gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/cpuinfo");
 	sscanf(strstr(text, "model name") ?: "", "model name : %127[^\n]", model);
 	gn_inputs_set_fact(list, "processor", model);
+	gn_proc_read(text, sizeof(text), AT_FDCWD, "/etc/os-release");
+	sscanf(strstr(text, "PRETTY_NAME") ?: "", "PRETTY_NAME=\"%127[^\"]", system);
+	gn_inputs_set_fact(list, "system", system);
 }
 
 int gn_inputs_complete(const struct gn_topology *t, const struct gn_inputs *given, const char *result,
