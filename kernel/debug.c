@@ -9,9 +9,11 @@
 #include <linux/module.h>
 #include <linux/pid_namespace.h>
 #include <linux/pipe_fs_i.h>
+#include <linux/ptrace.h>
 #include <linux/sched/signal.h>
 #include <linux/tty.h>
 #include <linux/utsname.h>
+#include <net/net_namespace.h>
 #include <virtual_thread.h>
 
 #undef MODULE_PARAM_PREFIX
@@ -43,9 +45,31 @@ void virtual_time_debug(void)
 	virtual_time_lift_limit();
 }
 
-bool virtual_time_is_being_stopped(void)
+bool virtual_time_is_being_stopped(struct task_struct *task)
 {
-	return task_sigpending(current) && current->ptrace && thread_of(current->parent)->is_debugger;
+	return task_sigpending(task) && task->ptrace && thread_of(task->parent)->is_debugger;
+}
+
+/* A debugger replaces the supervisor that traces @task for clock or disk faults. Return whether it has. */
+int virtual_time_take_over(struct task_struct *task)
+{
+	if (thread_of(current)->is_debugger && !thread_of(task->parent)->is_debugger)
+		__ptrace_unlink(task);
+	return !task->ptrace;
+}
+
+/* No signal stops a thread that waits for a slow disk, but its registers are as good as those of a stopped
+ * one. */
+static void stop_in_place(struct task_struct *task)
+{
+	static kernel_siginfo_t stop = { { .si_signo = SIGSTOP, .si_code = SI_KERNEL } };
+
+	flush_sigqueue(&task->pending);
+	task->jobctl |= JOBCTL_TRACED;
+	task->exit_code = SIGSTOP;
+	task->last_siginfo = &stop;
+	group_send_sig_info(SIGCHLD, SEND_SIG_PRIV, task->parent, PIDTYPE_TGID);
+	__wake_up_parent(task, task->parent);
 }
 
 static bool is_input_awaited(void)
@@ -63,9 +87,18 @@ static bool is_input_awaited(void)
  * user. */
 int virtual_time_may_advance(void)
 {
+	struct task_struct *process, *task;
+
 	if (!input)
 		return true;
-	virtual_time_hear_host(is_input_awaited());
+	for_each_process_thread(process, task)
+	{
+		if (virtual_time_is_being_stopped(task) && task->__state & TASK_UNINTERRUPTIBLE &&
+		    sigismember(&task->pending.signal, SIGSTOP))
+			stop_in_place(task);
+	}
+	if (!need_resched())
+		virtual_time_hear_host(is_input_awaited());
 	return !need_resched();
 }
 
@@ -121,19 +154,22 @@ static struct file *create_in_result(const char *name, const char *suffix)
 	}
 }
 
-static void save_executable_path(const char *name)
+static void save_origin(const char *name)
 {
 	struct file *file __free(fput) = create_in_result(name, "stack");
 	char *buffer __free(kfree) = kmalloc(PATH_MAX, GFP_KERNEL | __GFP_NOFAIL);
 	const char *path = file_path(current->mm->exe_file, buffer, PATH_MAX);
+	char *text __free(kfree) =
+		kasprintf(GFP_KERNEL, "%u %s", current->nsproxy->net_ns->ns.inum, IS_ERR(path) ? "" : path);
 
-	if (!IS_ERR(file) && !IS_ERR(path))
-		kernel_write(file, path, strlen(path), &(loff_t){ 0 });
+	if (!IS_ERR(file) && text)
+		kernel_write(file, text, strlen(text), &(loff_t){ 0 });
 }
 
 /*
  * Return the new file NODE.PROCESS.TIME.core for a process that dies of @signal, or NULL. The file with the
- * suffix .stack receives the path of the executable. A program forbids its core files with a hard limit of 0.
+ * suffix .stack receives the inode number of the network namespace, and the path of the executable. A program
+ * forbids its core files with a hard limit of 0.
  */
 struct file *virtual_time_create_core(int signal)
 {
@@ -151,6 +187,6 @@ struct file *virtual_time_create_core(int signal)
 
 	if (IS_ERR(core))
 		return NULL;
-	save_executable_path(name);
+	save_origin(name);
 	return core;
 }

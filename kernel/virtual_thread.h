@@ -53,7 +53,7 @@ u64 virtual_time_branch_delay(void);
 void virtual_time_branch(u64 seed);
 
 /* debug.c */
-bool virtual_time_is_being_stopped(void);
+bool virtual_time_is_being_stopped(struct task_struct *task);
 void virtual_time_debug(void);
 long virtual_time_exit_lag(void);
 long virtual_time_next_thread(void);

@@ -351,7 +351,7 @@ static void charge_program(struct virtual_thread *thread, int syscall, struct vi
 static bool wait_until_due(struct virtual_thread *thread)
 {
 	for (ktime_t due = thread->due; ktime_get() < due;) {
-		if (fatal_signal_pending(current) || virtual_time_is_being_stopped())
+		if (fatal_signal_pending(current) || virtual_time_is_being_stopped(current))
 			return false;
 		set_current_state(signal_pending(current) ? TASK_KILLABLE : TASK_INTERRUPTIBLE);
 		schedule_hrtimeout(&due, HRTIMER_MODE_ABS);

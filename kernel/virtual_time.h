@@ -59,6 +59,7 @@ void virtual_time_draw_for_request(unsigned long size);
 void virtual_time_random(void *buf, unsigned long len);
 
 /* debug.c */
+int virtual_time_take_over(struct task_struct *task);
 int virtual_time_may_advance(void);
 void virtual_time_exit(int code);
 struct file *virtual_time_create_core(int signal);

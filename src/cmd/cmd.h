@@ -30,7 +30,7 @@ struct gn_options {
 	const char *from, *until, *baseline;		       /* --from, --until, --baseline */
 	bool all;					       /* --all */
 	const char *without;				       /* --without */
-	bool bisect;					       /* --bisect */
+	bool bisect, outside;				       /* --bisect, --outside */
 	bool cdf, coverage;				       /* --cdf, --coverage */
 	bool members, timeline;				       /* --members, --timeline */
 	struct gn_cost_limits worse_than;		       /* --worse-than */
@@ -114,7 +114,7 @@ struct gn_command_row {
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \
 	    "output runs shaper virtual-time machine machines queue password-file ca-file with", 1, 1) \
 	ROW(replay, RUN, "replay", "RUN [-- CMD...]", "repeat a run in virtual time exactly, debug it, or vary its end", \
-	    "output at in from seed without bisect runs capture trust no-report", 1, 1) \
+	    "output at in outside from seed without bisect runs capture trust no-report", 1, 1) \
 	ROW(retest, RUN, "retest", "FINDING", "run a finding or a failed result as a regression test", \
 	    "output set runs cores save shaper trust", 1, 1) \
 	ROW(pack, RUN, "pack", "RUN", "put a run in virtual time and its files into an archive that replays elsewhere", \

@@ -144,6 +144,8 @@ static const struct option_row {
 	{ 0, "capture", NULL, "also capture the packets of all links", TO(capture) },
 	{ 0, "without", "ENTRIES", "omit the later faults of these entries of the schedule, or all",
 	  TO(without) },
+	{ 0, "outside", NULL, "run CMD with this machine's files instead of those of a container",
+	  TO(outside) },
 	{ 0, "bisect", NULL, "find the moment from which the failure is inevitable", TO(bisect) },
 	{ 0, "shaper", "WHICH", "link shaper of live runs: auto (default), netem or user", TO(shaper),
 	  .choices = { "auto", "netem", "user" } },
@@ -234,13 +236,32 @@ static bool allows(const struct gn_command_row *c, const struct option_row *o)
 	return gn_has_word("quiet verbose help", o->name) || gn_has_word(c->options, o->name);
 }
 
-static void print_option(const struct option_row *o)
+/* An option that several commands share may mean something else to one of them. */
+static const char *help_of(const struct gn_command_row *c, const struct option_row *o)
+{
+	static const struct {
+		const char *command, *option, *help;
+	} own[] = {
+		{ "replay", "at", "stop at TIME, failure or failure-TIME; show the stacks, or run CMD" },
+		{ "replay", "in", "show only NODE, or run CMD there (default: where the failure is)" },
+		{ "replay", "from", "continue differently from TIME or failure-TIME on" },
+		{ "replay", "seed", "continue with the seed N" },
+		{ "replay", "runs", "bisect with N continuations from each moment (default: 6)" },
+	};
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(own); i++)
+		if (!strcmp(own[i].command, c->name) && !strcmp(own[i].option, o->name))
+			return own[i].help;
+	return o->help;
+}
+
+static void print_option(const struct gn_command_row *c, const struct option_row *o)
 {
 	char left[40];
 
 	snprintf(left, sizeof(left), o->letter ? "-%c, --%s%s%s" : "%c   --%s%s%s",
 		 o->letter ? o->letter : ' ', o->name, o->value ? " " : "", o->value ? o->value : "");
-	printf("  %-24s %s\n", left, o->help);
+	printf("  %-24s %s\n", left, help_of(c, o));
 }
 
 static const struct option_row *find_option(int code)
@@ -283,7 +304,7 @@ void gn_options_print(const struct gn_command_row *c)
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(options); i++)
 		if (allows(c, &options[i]))
-			print_option(&options[i]);
+			print_option(c, &options[i]);
 }
 
 void gn_options_print_names(const struct gn_command_row *c)

@@ -14,7 +14,7 @@ enum { DEFAULT_RUNS = 6, RUNS_MAX = 1000 };
 
 static int check_options(const struct gn_options *o, struct gn_err *err)
 {
-	if (o->command && !*o->command)
+	if (o->command ? !*o->command : o->outside)
 		return gn_fail(err, -EINVAL, "replay: a command is missing after --");
 	if ((o->command || o->in) && !o->at)
 		return gn_fail(err, -EINVAL,
@@ -97,6 +97,7 @@ static int plan_stop(const struct gn_options *o, struct gn_original *original, c
 	replay->stops = true;
 	replay->is_before_crash = f->kind == GN_FAILED_PROGRAM && !strcmp(o->at, "failure");
 	replay->command = o->command;
+	replay->is_outside = o->outside;
 	replay->node = o->command ? f->node : GN_NONE;
 	if (o->in && gn_node_find(original->topology, o->in, &replay->node, err))
 		return gn_wrap(err, -EINVAL, "--in");

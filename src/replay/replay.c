@@ -149,6 +149,7 @@ static void print_effects(const struct gn_live_options *o, FILE *out)
 	const struct gn_omitted_faults *wanted = &o->replay.branch.omitted;
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	bool has_omitted = false;
+	struct gn_err why;
 
 	if (gn_result_open(o->output, &db, NULL))
 		return;
@@ -163,6 +164,9 @@ static void print_effects(const struct gn_live_options *o, FILE *out)
 		fputs("omitted: nothing, because no such fault was still to begin\n", out);
 	if (o->replay.command && waited > 0)
 		fprintf(out, "the cluster ran for %s while the command waited\n", GN_DURATION(waited));
+	if (o->replay.command && gn_run_meta_is(db, "failure", "error") &&
+	    gn_run_meta(db, "failure_reason", why.text, sizeof(why.text)))
+		fprintf(out, "it could not go on: %s\n", GN_PRINTABLE(why.text, sizeof(why.text)));
 }
 
 static void print_exactness(const struct gn_replay_options *o, gn_time until, const char *row, FILE *out)

@@ -77,4 +77,33 @@ has "a command at time zero" "$(at web 0s --in a -- hostname)" '^a$'
 has "a command needs a node" "$(at web 1s -- true)" 'with --in NODE'
 has "a healthy run has no moment of failure" "$(at web failure)" 'nothing has failed'
 has "a moment before time zero" "$(at segv failure-9s)" 'only [23].* after time zero'
+
+# A supervisor traces these programs, and one of them waits for the disk.
+cat >faults.yaml <<'EOF'
+duration: 5s
+network: {}
+nodes:
+  - {name: disk, command: 'while sleep 0.1; do date >>/var/lib/x; sync /var/lib/x; done'}
+  - {name: a, command: exec ./counter segv}
+schedule: [{at: 1s, disk: slow, sync_delay: 9s, node: [disk, a]}, {at: 1s, clock: +5s, drift: 10%, node: a}]
+EOF
+virtual faults faults.yaml
+stopped=$(at faults 2s)
+has "the stack of a thread that waits for a slow disk" "$stopped" '#0 .*fsync'
+same "faults hide no stack, and no time passes" "$(grep -c 'no stack\|clock advanced' <<<"$stopped")" 0
+has "a debugger beside faults" "$(at faults failure -- sh -c 'gdb -batch -p $(pidof counter) -ex "p ticks"')" '= 10$'
+
+"$top/tests/tools/make-image.py" --program "$PWD/counter" image.tar >/dev/null
+cat >image.yaml <<'EOF'
+duration: 5s
+network: {}
+nodes: [{name: a, image: "docker-archive:image.tar", hostname: other, command: [counter, segv]}, {name: b}]
+EOF
+virtual image image.yaml
+has "a container: explain" "$(gn explain image)" '#0 +fail \(how'
+stopped=$(at image failure)
+has "a container: the failing thread" "$(grep -A1 'about to crash' <<<"$stopped")" '#0 +fail \(how'
+has "a container: a command inside" "$(at image 1s -- cat /proc/1/comm)" '^counter$'
+pid=$(sed -n 's/.* \([0-9]*\) with --outside.*/\1/p' <<<"$stopped")
+has "a container: the machine's gdb" "$(at image 1s --outside -- gdb -batch -p "$pid" -ex 'p ticks')" '= 3$'
 finish

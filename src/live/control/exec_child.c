@@ -108,13 +108,16 @@ static int run_probe(const struct gn_exec_server_options *o, const struct gn_exe
 _Noreturn void gn_exec_child(const struct gn_exec_server_options *o, const struct gn_exec_start *start,
 			     int netns, int hosts)
 {
-	const struct gn_enter e = {
-		.netns = netns, .node = start->node, .hosts = hosts, .shares_pids = start->shares_pids
-	};
+	const struct gn_enter e = { .netns = netns,
+				    .node = start->node,
+				    .hosts = hosts,
+				    .shares_pids = start->shares_pids,
+				    .is_debugger = o->serves_debugger };
 	struct gn_err err = { "" };
 	uint32_t node;
 
-	gn_observer_ask(GN_OBSERVER_DEBUG, 0);
+	if (e.is_debugger)
+		gn_observer_ask(GN_OBSERVER_DEBUG, 0);
 	gn_log_set_file(-1);
 	gn_close_all_but(GN_FDS(0, 1, 2, netns, hosts));
 	if (start->terminal)

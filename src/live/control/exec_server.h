@@ -20,7 +20,8 @@ struct gn_exec_server_options {
 	const struct gn_topology *topology;   /* borrowed; NULL if commands get no group variables */
 	int hosts;			      /* descriptor of the generated /etc/hosts; borrowed */
 	const struct gn_machine_clock *clock; /* of an agent, borrowed; otherwise NULL */
-	bool as_sudo_user; /* the client is the user who ran sudo, and must not become root */
+	bool as_sudo_user;    /* the client is the user who ran sudo, and must not become root */
+	bool serves_debugger; /* of a replay in virtual time */
 };
 
 /* Create the server that runs `gossipnet exec` commands. The caller owns *@ret.

@@ -21,6 +21,7 @@ struct gn_enter {
 	 * gn_sandbox_join(), it may also be the mount namespace of the node's program. */
 	int hosts;
 	bool shares_pids; /* a command of `gossipnet exec` joins the PID namespace of the node's program */
+	bool is_debugger; /* the node's clock and disk faults spare that command */
 };
 
 /**

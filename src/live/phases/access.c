@@ -41,13 +41,15 @@ int gn_emulation_exec_server(struct emulation *e, struct gn_channel *channel,
 			     const struct gn_machine_clock *clock, struct gn_exec_server **ret,
 			     struct gn_err *err)
 {
+	const bool is_outside = e->o->replay.is_outside;
 	const struct gn_exec_server_options o = { .channel = channel,
 						  .netns = gn_emulation_netns,
-						  .program = gn_emulation_program,
+						  .program = is_outside ? NULL : gn_emulation_program,
 						  .context = e,
-						  .topology = e->t,
+						  .topology = is_outside ? NULL : e->t,
 						  .hosts = e->hosts,
-						  .clock = clock };
+						  .clock = clock,
+						  .serves_debugger = e->o->replay.stops };
 
 	return gn_exec_server_new(&o, ret, err);
 }

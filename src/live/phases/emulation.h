@@ -140,6 +140,7 @@ struct gn_replay_options {
 	/* Unless NULL, this command runs in @node instead. Only the host may follow these two pointers. */
 	char *const *command;
 	int *command_status; /* receives its exit status */
+	bool is_outside;     /* the command shares only the node's network */
 	struct gn_branch branch;
 };
 

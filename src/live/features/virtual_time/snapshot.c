@@ -15,6 +15,7 @@
 #include "util/save.h"
 #include "live/features/virtual_time/stacks.h"
 #include "util/observer.h"
+#include "live/node/container/container.h"
 
 enum { COMMAND_MAX = 100, ENDPOINT_MAX = 160 };
 
@@ -125,7 +126,7 @@ static void print_threads(pid_t pid, FILE *out)
 
 /* A process that has executed nothing is one of gossipnet's own, and its name says which. Return: whether the
  * process is a program. */
-static bool print_command(pid_t pid, FILE *out)
+static bool print_command(pid_t pid, bool is_in_container, FILE *out)
 {
 	char own[COMMAND_MAX], text[COMMAND_MAX];
 
@@ -141,13 +142,20 @@ static bool print_command(pid_t pid, FILE *out)
 			text[i] = text[i] && text[i] != '\n' ? text[i] : ' ';
 	}
 	gn_make_printable(text);
-	fprintf(out, is_own ? "  %s\n" : "  %s (PID %d)\n", text, gn_id_in_node(pid));
+	if (is_own)
+		fprintf(out, "  %s\n", text);
+	else if (is_in_container)
+		fprintf(out, "  %s (PID %d, or %d with --outside)\n", text, gn_id_in_node(pid), pid);
+	else
+		fprintf(out, "  %s (PID %d)\n", text, gn_id_in_node(pid));
 	return !is_own;
 }
 
-static void print_node(struct emulation *e, const char *name, pid_t failing, FILE *out)
+static void print_node(struct emulation *e, uint32_t v, pid_t failing, FILE *out)
 {
 	static const char *const tables[] = { "tcp", "tcp6", "udp", "udp6" };
+	const char *name = e->t->nodes[v].name;
+	const bool is_container = gn_container_of(e->t, v);
 	struct stat node, its;
 	char path[64];
 	bool is_first = true;
@@ -161,13 +169,13 @@ static void print_node(struct emulation *e, const char *name, pid_t failing, FIL
 		if (is_first)
 			fprintf(out, "%s\n", name);
 		is_first = false;
-		const bool is_program = print_command(process.pid, out);
+		const bool is_program = print_command(process.pid, is_container, out);
 
 		print_threads(process.pid, out);
 		for (size_t i = 0; i < GN_ARRAY_LEN(tables); i++)
 			print_sockets(e->t, process.pid, tables[i], out);
 		if (is_program && !e->o->replay.command)
-			gn_stacks_print(process.pid, failing, out);
+			gn_stacks_print(process.pid, is_container, failing, out);
 	}
 	if (is_first)
 		fprintf(out, "%s\n  no process\n", name);
@@ -182,7 +190,7 @@ static int print_nodes(const void *emulation, FILE *out, struct gn_err *err GN_U
 	for (uint32_t v = 0; v < e->t->n_nodes; v++)
 		if (o->node != GN_NONE ? v == o->node
 				       : e->t->nodes[v].kind == GN_HOST || e->t->nodes[v].program)
-			print_node(e, e->t->nodes[v].name, failing, out);
+			print_node(e, v, failing, out);
 	return 0;
 }
 

@@ -205,13 +205,17 @@ static void cancel_timers(struct gn_feature *f)
 	gn_timer_set(&f->e->loop, &v->branch, GN_NEVER);
 }
 
+static void save_stacks(struct gn_feature *f)
+{
+	if (is_active(f) && rmdir(CORES) < 0)
+		gn_stacks_save_for_cores(f->e, CORES);
+}
+
 static void destroy(struct gn_feature *f)
 {
 	struct virtual_time *v = f->state;
 
 	cancel_timers(f);
-	if (is_active(f) && rmdir(CORES) < 0)
-		gn_stacks_save_for_cores(CORES);
 	gn_close_p(&v->alarm);
 	free(v);
 }
@@ -281,5 +285,6 @@ const struct gn_feature_type gn_feature_virtual_time = {
 	.save = cancel_timers,
 	.write = write_digest,
 	.remark_on_failure = remark_on_failure,
+	.detach = save_stacks,
 	.destroy = destroy,
 };

@@ -132,7 +132,7 @@ int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 	int pids = e->shares_pids && !is_stopped ? open("/proc/1/ns/pid", O_RDONLY | O_CLOEXEC) : -1;
 
 	if (r == 0 && !is_stopped)
-		r = gn_clock_join(err) ?: join_ipc(e->node, err);
+		r = (e->is_debugger ? 0 : gn_clock_join(err)) ?: join_ipc(e->node, err);
 	if (r == 0)
 		r = gn_enter_namespaces(e, err);
 	if (r == 0)
@@ -140,9 +140,9 @@ int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 	if (r == 0 && !restore_proc(proc))
 		r = gn_fail(err, -errno, "cannot mount /proc for a command in node %s: %m", e->node);
 	setenv(GN_API_VARIABLE, GN_API_SOCKET, 1);
-	if (r == 0)
+	if (r == 0 && !e->is_debugger)
 		r = gn_disk_join(err);
 	if (r == 0 && pids >= 0)
 		r = join_pids(pids, e->node, err);
-	return r < 0 ? r : gn_intercept_apply(false, err);
+	return r < 0 || e->is_debugger ? r : gn_intercept_apply(false, err);
 }
