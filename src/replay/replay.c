@@ -20,7 +20,8 @@ static bool is_complete(sqlite3 *db)
 	return gn_run_meta_is(db, "system_calls_digest", NULL);
 }
 
-/* A replay may well fail, as its original did. Return: 0 if it has a result to compare, or -Exxx. */
+/* A replay may well fail, as its original did. Return: 0 if it has a result to compare, -ECHILD if the guest
+ * has left none, or another error. */
 static int execute(const struct gn_live_options *o, struct gn_err *err)
 {
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
@@ -29,7 +30,7 @@ static int execute(const struct gn_live_options *o, struct gn_err *err)
 
 	if (status == -EINVAL || gn_result_open(o->output, &db, NULL) ||
 	    (!is_complete(db) && access(snapshot, F_OK)))
-		return status < 0 ? status : gn_wrap(err, -EIO, "the replay is incomplete");
+		return status < 0 ? status : gn_wrap(err, -ECHILD, "the replay is incomplete");
 	return 0;
 }
 
@@ -194,8 +195,13 @@ int gn_replay(const struct gn_original *original, const struct gn_run_failure *f
 
 	o.trace = TRACE;
 	o.replay.command_status = &status;
-	int r = execute(&o, err) ?: gn_first_different_row(original->dir, o.output, until, &row, err);
+	int r = execute(&o, err);
 
+	if (r == -ECHILD) {
+		fputs("failure: UNKNOWN; the replay did not get to its end\n", out);
+		gn_original_print_changes(original, o.output, out);
+	}
+	r = r ?: gn_first_different_row(original->dir, o.output, until, &row, err);
 	if (!r)
 		r = o.replay.stops ? print_stopped(o.output, &o.replay, out, err)
 				   : print_recurrence(failure, o.output, out, err);

@@ -20,6 +20,7 @@ recurrence "another message" 'echo "entry 17 is missing"; sleep 1; echo "syntax 
 	'did NOT recur, but the replay has another one'
 recurrence "another status" 'sleep 1; echo "entry 17 is missing"; exit 2' \
 	'did NOT recur, but the replay has another one'
+recurrence "a program that does not start" 'exit 1' 'UNKNOWN; the replay did not get to its end'
 recurrence "a corrected program" 'exec sleep 9' 'did NOT recur'
 has "a changed program cannot be bisected" "$(gn replay broken --bisect 2>&1)" 'needs an exact replay'
 

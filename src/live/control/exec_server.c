@@ -54,7 +54,7 @@ static void start_done(struct gn_exec_start *s)
 	gn_strings_free(s->environment);
 }
 
-static bool start_parse(struct gn_exec_start *s, const struct gn_topology *t, struct gn_unpack *u)
+static bool start_parse(struct gn_exec_start *s, const struct gn_exec_server_options *o, struct gn_unpack *u)
 {
 	uint32_t node;
 
@@ -69,8 +69,14 @@ static bool start_parse(struct gn_exec_start *s, const struct gn_topology *t, st
 	if (u->bad || !s->command[0])
 		return false;
 	s->is_probe = !strcmp(s->command[0], GN_PROBE_BUILT_IN) && s->command[1];
-	s->in_container =
-		!s->is_probe && t && gn_node_find(t, s->node, &node, NULL) == 0 && gn_container_of(t, node);
+	if (s->is_probe || !o->topology || gn_node_find(o->topology, s->node, &node, NULL))
+		return true;
+	s->in_container = gn_container_of(o->topology, node);
+	/* The caller's directory may not be the path under which a replay shows the project. */
+	if (o->serves_debugger && !s->in_container && o->topology->nodes[node].program) {
+		free(s->dir);
+		s->dir = gn_strdup(o->topology->nodes[node].program->directory);
+	}
 	return true;
 }
 
@@ -359,7 +365,7 @@ static void handle_start(struct gn_exec_server *x, uint32_t id, struct gn_unpack
 
 	for (size_t i = 0; i < GN_EXEC_SESSIONS && !s; i++)
 		s = x->sessions[i].exec ? NULL : &x->sessions[i];
-	bool valid = start_parse(&start, x->o.topology, u);
+	bool valid = start_parse(&start, &x->o, u);
 
 	if (!valid || find_session(x, id)) {
 		gn_channel_send_failure(x->o.channel, id, -EINVAL,

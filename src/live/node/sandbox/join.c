@@ -12,15 +12,11 @@
 #include "util/compat.h"
 #include "util/mount.h"
 
-/*
- * Join the mount namespace of the node's program. Keep the working directory if it exists there. @ret_proc
- * receives a clone of the caller's /proc, or a negative errno.
- */
-static int join_program(const struct gn_enter *e, int *ret_proc, struct gn_err *err)
+/* Join the mount namespace of the node's program. Keep the working directory if it exists there. */
+static int join_program(const struct gn_enter *e, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *dir = realpath(".", NULL);
 
-	*ret_proc = unshare(CLONE_NEWNS) < 0 ? -errno : gn_mount_clone("/proc");
 	if (setns(e->hosts, CLONE_NEWNS) < 0)
 		return gn_fail(err, -errno, "cannot enter the mount namespace of node %s: %m", e->node);
 	return !dir || chdir(dir) == 0 || chdir("/") == 0
@@ -125,8 +121,8 @@ int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 {
 	if (e->hosts < 0 || ioctl(e->hosts, NS_GET_NSTYPE) != CLONE_NEWNS)
 		return gn_enter(e, err);
-	GN_CLEANUP(gn_close_p) int proc = -1;
-	int r = join_program(e, &proc, err);
+	GN_CLEANUP(gn_close_p) int proc = unshare(CLONE_NEWNS) < 0 ? -errno : gn_mount_clone("/proc");
+	int r = join_program(e, err);
 	const bool is_stopped = access("/proc/1/ns/mnt", F_OK) < 0 && errno == ENOENT;
 	GN_CLEANUP(gn_close_p)
 	int pids = e->shares_pids && !is_stopped ? open("/proc/1/ns/pid", O_RDONLY | O_CLOEXEC) : -1;
@@ -144,5 +140,8 @@ int gn_sandbox_join(const struct gn_enter *e, struct gn_err *err)
 		r = gn_disk_join(err);
 	if (r == 0 && pids >= 0)
 		r = join_pids(pids, e->node, err);
+	/* gdb loads no scripts, such as Python's, for a process in another mount namespace. */
+	if (r == 0 && pids >= 0 && e->is_debugger)
+		r = join_program(e, err);
 	return r < 0 || e->is_debugger ? r : gn_intercept_apply(false, err);
 }
