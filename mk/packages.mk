@@ -34,7 +34,7 @@ REQUIRED_lint     := git clang-format cppcheck shellcheck mandoc node-typescript
 	$(if $(shell command -v gofmt),,golang-go)
 REQUIRED_html     := mandoc
 REQUIRED_kernel   := bc binutils bison ca-certificates curl flex patch xz-utils
-REQUIRED_virtual  := $(REQUIRED_deb) lintian
+REQUIRED_virtual  := $(REQUIRED_deb) lintian curl gdb python3-dbg
 REQUIRED_accuracy := iperf3 python3
 OPTIONAL_accuracy := $(GUEST_PACKAGES)
 REQUIRED_bench    := $(REQUIRED_accuracy) ethtool procps sqlite3
