@@ -65,7 +65,7 @@ static bool is_output(const struct packing *p, const struct stat *st)
 static bool travels(const struct gn_walk *w, bool is_result)
 {
 	if (!is_result)
-		return !w->depth || (strcmp(w->name, ".git") && faccessat(w->fd, "run.db", F_OK, 0));
+		return !w->depth || (strcmp(w->name, ".git") && faccessat(w->fd, "run.db", F_OK, 0) && faccessat(w->fd, "hunt.db", F_OK, 0));
 	if (S_ISDIR(w->st.st_mode))
 		return !w->depth || !strcmp(w->path, "/baseline") ||
 		       (gn_is_below(w->path, "/nodes") && w->depth < 3);
