@@ -65,7 +65,8 @@ static bool is_output(const struct packing *p, const struct stat *st)
 static bool travels(const struct gn_walk *w, bool is_result)
 {
 	if (!is_result)
-		return !w->depth || (strcmp(w->name, ".git") && faccessat(w->fd, "run.db", F_OK, 0) && faccessat(w->fd, "hunt.db", F_OK, 0));
+		return !w->depth || (strcmp(w->name, ".git") && faccessat(w->fd, "run.db", F_OK, 0) &&
+				     faccessat(w->fd, "hunt.db", F_OK, 0));
 	if (S_ISDIR(w->st.st_mode))
 		return !w->depth || !strcmp(w->path, "/baseline") ||
 		       (gn_is_below(w->path, "/nodes") && w->depth < 3);
@@ -183,7 +184,7 @@ int gn_archive_pack(const struct gn_original *o, const char *const *with, const 
 		fputs("  (each file " GN_PACKED_FILE " has a whole image, or all files of the bind mounts)\n",
 		      out);
 	if (p.unlisted)
-		fprintf(out, "  %zu files in /usr, which -v lists\n", p.unlisted);
+		fprintf(out, "  %zu file%s in /usr, which -v lists\n", p.unlisted, p.unlisted > 1 ? "s" : "");
 	return 0;
 }
 

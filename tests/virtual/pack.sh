@@ -14,7 +14,7 @@ stranger() { as_user 0 gossipnet replay "$@" -q --no-report 2>&1; }
 changes() { sed -n "s|$work/||g; s/^changed: //p" <<<"$1"; }
 
 mkdir -p a/app/{conf.d,src} a/etc
-touch a/app/conf.d/{c,a,b,$'odd \n\xff'} a/app/src/main.c a/app/secret
+touch a/app/conf.d/{c,a,b} a/app/conf.d/$'odd \n\xff' a/app/src/main.c a/app/secret
 ln -s data a/app/link
 echo one | tee a/app/data a/etc/neighbor >a/app/copied
 cat >a/app/p.sh <<'EOF'
