@@ -97,11 +97,11 @@ static struct tally count(const struct investigation *v, const struct gn_hunter_
 }
 
 /* Most candidates are rejected, so each begins with the runs that a rejection takes, unless the machine has
- * room for all. Once a candidate has failed, the later ones wait. */
+ * room for all in real time. Once a candidate has failed, the later ones wait. */
 static bool is_needed(void *test, const bool *is_done, uint32_t run)
 {
 	const struct test *t = test;
-	const struct gn_live_pool *pool = t->v->h->pool;
+	const struct gn_live_pool *pool = t->v->h->is_exact ? NULL : t->v->h->pool;
 
 	for (uint32_t i = 0;; i++) {
 		const struct quorum *q = &t->quorums[i];
@@ -133,6 +133,7 @@ static int first_accepted(struct investigation *v, const struct gn_candidate *c,
 		all[run] = c[i];
 		all[run].decisive = decisive_in_tests(v);
 		all[run].attempt = v->h->is_exact ? 0 : TEST_ATTEMPT + run - t.first[i];
+		all[run].variation = v->h->is_exact ? run - t.first[i] : 0;
 	}
 	t.runs.candidates = all;
 	t.runs.outcomes = outcomes;
@@ -141,7 +142,8 @@ static int first_accepted(struct investigation *v, const struct gn_candidate *c,
 	for (uint32_t i = 0; !r && i < n; i++) {
 		const struct tally result = count(v, &t.runs, t.first[i], t.first[i + 1], NULL);
 
-		v->f->shrink_runs += GN_MAX(result.valid, 1u);
+		/* The count of an exact hunt must not depend on which variation has ended first. */
+		v->f->shrink_runs += v->h->is_exact && result.failures ? quorums[i].runs : GN_MAX(result.valid, 1u);
 		if (result.failure && result.failures >= quorums[i].failures) {
 			v->f->outcome = *result.failure;
 			return (int)i;
@@ -218,10 +220,10 @@ static int save_progress(struct investigation *v, const struct gn_candidate *c, 
 }
 
 /* One live failure may be chance. A removal is worth a slightly lower rate of failure, but no other change
- * is. */
+ * is. In virtual time, variations keep a fault from being shortened until it fails only with one seed. */
 static struct quorum quorum_for(const struct investigation *v, bool is_removal)
 {
-	if (v->h->is_exact)
+	if (v->h->is_exact && (is_removal || !v->h->live || v->f->property == GN_NONE))
 		return (struct quorum){ 1, 1 };
 	return !is_removal ? (struct quorum){ 3, 3 } : (struct quorum){ v->shrinker.is_flaky ? 2 : 3, 4 };
 }
