@@ -143,7 +143,8 @@ static int first_accepted(struct investigation *v, const struct gn_candidate *c,
 		const struct tally result = count(v, &t.runs, t.first[i], t.first[i + 1], NULL);
 
 		/* The count of an exact hunt must not depend on which variation has ended first. */
-		v->f->shrink_runs += v->h->is_exact && result.failures ? quorums[i].runs : GN_MAX(result.valid, 1u);
+		v->f->shrink_runs +=
+			v->h->is_exact && result.failures ? quorums[i].runs : GN_MAX(result.valid, 1u);
 		if (result.failure && result.failures >= quorums[i].failures) {
 			v->f->outcome = *result.failure;
 			return (int)i;

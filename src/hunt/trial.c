@@ -109,6 +109,8 @@ static int emulate(const struct gn_subject *s, struct gn_trial trial, const char
 	if (r)
 		return r == -EINVAL ? gn_trial_discard(ret, GN_TRIAL_REFUSED, err->text) : r;
 	w.topology = t;
+	if (trial.variation) /* its additional time is no extension */
+		w.duration = t->duration - trial.extension;
 	r = trial_emulate(&w, ret, err);
 	if (r || !trial.keep)
 		return r;

@@ -16,8 +16,9 @@ virtual finding hunt-1/no-recovery.yaml
 same "the file of the finding fails" $? 1
 digest="SELECT value FROM meta WHERE key = 'system_calls_digest'"
 same "the file gives the finding's run" "$(sql finding/run.db "$digest")" "$(sql hunt-1/no-recovery/run.db "$digest")"
-gn retest hunt-1/no-recovery --runs 1 >retest.log 2>&1
+gn retest hunt-1/no-recovery >retest.log 2>&1
 same "its retest fails" $? 3
+same "as often as in the hunt" "$(grep -o 'in [0-9]* of [0-9]* var' retest.log)" "$(grep -o 'in [0-9]* of [0-9]* var' hunt-1.log)"
 check "and passes on the corrected program" gn retest hunt-1/no-recovery --set nodes.n.environment.FIXED=true -q
 gn hunt lost-retry.yaml --virtual-time --runs 12 --set nodes.n.environment.FIXED=true -o control >control.log 2>&1
 same "the corrected program has no finding" $? 0
