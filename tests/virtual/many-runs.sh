@@ -27,7 +27,8 @@ has "a hunt for CPU limits is refused" "$(gn hunt lost-retry.yaml --virtual-time
 	'remove cpu from "kinds".*computation takes no time'
 
 pair "test -e /var/lib/started && exec awk 'BEGIN { while (1) ; }'; touch /var/lib/started; exec sleep 999" >spins.yaml
-gn hunt spins.yaml --virtual-time --findings 1 --runs 12 -o spins >spins.log 2>&1
+gn hunt spins.yaml --virtual-time --findings 1 --runs 12 --set 'hunt={kinds: [kill], max_faults: 1, longest: 100ms}' \
+	-o spins >spins.log 2>&1
 same "a loop after a restart is a finding" $? 3
 has "that finding names the process" "$(<spins.log)" '^found: node a: the process awk has computed'
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # gossipnet retest in virtual time: false corrections, healthy programs that might fail, and moved findings.
 . "$(dirname "$0")/lib"
+command -v busybox >/dev/null || skip "needs busybox"
 mkdir project && cd project || exit 1
 
 # retest DESCRIPTION STATUS PATTERN ARGUMENT...
@@ -64,4 +65,16 @@ slow=(pause --runs 1 --set 'schedule=[{at: 1s, kill: a, for: 1s}]' --set 'checks
 retest "a slow recovery is no failure" 1 'failed in 0 of 1 [a-z ]*$' "${slow[@]}" \
 	'nodes.a.command=mkdir /var/lib/x || sleep 5; echo up; sleep 999'
 retest "a hang is" 3 'broke "every program is ready' "${slow[@]}" 'nodes.a.command=mkdir /var/lib/x && echo up; sleep 999'
+
+# ---- a container, whose replay would get the old contents of its bind mount ----
+"$top/tests/tools/make-image.py" image.tar >/dev/null
+mkdir app && echo 'sleep 1; exit 1' >app/main.sh
+echo '{duration: 2s, network: {}, nodes: [{name: b},
+  {name: a, image: "docker-archive:image.tar", command: [sh, /app/main.sh], volumes: ["./app:/app:ro"]}]}' >boxed.yaml
+virtual boxed boxed.yaml
+retest "a container fails" 3 'failed in 6 of 6' boxed --save tests/boxed.yaml
+same "its saved test has no absolute path" "$(grep -c "$work" tests/boxed.yaml)" 0
+echo 'sleep 9' >app/main.sh
+retest "its correction passes" 0 '^retest: passed' boxed
+retest "also in the saved test" 1 'needs 10 judged runs, not 1;' tests/boxed.yaml --runs 1
 finish

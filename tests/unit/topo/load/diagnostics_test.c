@@ -235,7 +235,7 @@ static const struct {
 	  "until, start_date, real_time_limit, "
 	  "log, capture, resource_interval, ports_from, port_names, include, compose, nodes, regions, links, "
 	  "networks, generate, routes, lan, routing, strict, tuned, network, gossip, events, folder, "
-	  "schedule, clients, checks, hunt\n" },
+	  "schedule, clients, checks, hunt, retest\n" },
 	{ "what Mininet calls it", MESH("bw: 10"),
 	  "t.yaml:2:27: unknown key \"bw\"; use rate (bit rate of the link; must be a whole number of "
 	  "bytes per second)\n" },
