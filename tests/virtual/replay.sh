@@ -87,17 +87,23 @@ echo two >input
 differs=$(gn replay changed -q 2>&1)
 same "a changed file: exit status" $? 3
 has "a changed file: the first row" "$differs" 'NOT exact.* table output, of node a'
-has "a changed file: the cause" "$differs" 'has changed since the original'
+has "a changed file: the cause" "$differs" '^changed: .*/input has other contents'
 seq 3000 >long
 pair 'dd if=long of=/var/lib/copy bs=1M status=none; sleep 9' >copy.yaml
 virtual copied copy.yaml
 sed -i 's/^2999$/2990/' long
 has "a change late in the data that a program writes" "$(gn replay copied -q 2>&1)" 'NOT exact'
-(for i in $(seq 3000); do echo "$i" >next && mv next input && sleep 0.02; done) &
-writer=$!
-differs=$(gn replay changed -q 2>&1)
-kill $writer
-has "a file that keeps changing: the first call" "$differs" 'first: .* in node a, cat .*(read|write)\(\)'
+cat >generated.py <<'EOF'
+import ctypes, mmap
+code = mmap.mmap(-1, 4096, prot=mmap.PROT_READ | mmap.PROT_WRITE | mmap.PROT_EXEC)
+code.write(b"\x0f\x31\xc3")  # RDTSC and RET
+print(ctypes.CFUNCTYPE(ctypes.c_uint)(ctypes.addressof(ctypes.c_char.from_buffer(code)))())
+EOF
+mkdir generated && mv generated.py generated
+pair '/usr/bin/python3 generated.py; sleep 9' >generated/t.yaml
+virtual unrecorded generated/t.yaml
+has "an input that no result records: the first call" "$(gn replay unrecorded -q 2>&1)" \
+	'first: .* in node a, python3 .*write\(\)'
 
 if [ "$(id -u)" = 0 ]; then
 	install -d -o 65534 own
