@@ -23,13 +23,15 @@ static bool cut_last_name(char *path)
 static bool has_project(struct gn_view *v, const char *dir)
 {
 	bool needs_files = false;
+	struct stat st;
 
 	for (const struct gn_run_input *in = v->then.all; in < v->then.all + v->then.n; in++) {
 		if (!gn_input_has_contents(in) || !gn_is_below(in->path, v->project))
 			continue;
 		GN_CLEANUP(gn_free_p) char *path = gn_format("%s%s", dir, in->path + strlen(v->project));
 
-		if (!access(path, F_OK))
+		if (!stat(path, &st) &&
+		    S_ISREG(st.st_mode)) /* results/NAME often has the name of a program */
 			return true;
 		needs_files = true;
 	}
