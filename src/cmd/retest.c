@@ -210,6 +210,7 @@ static int retest(const struct gn_options *o, const struct finding *f, struct gn
 	t->context = &d;
 	gn_progress_init(&d.progress, stderr);
 	r = gn_retest_run(t, gn_string_begin(&summary), err);
+	t->context = NULL;
 	gn_progress_end(&d.progress);
 	gn_signals_close(&d.signals);
 	if (rmdir(dir))

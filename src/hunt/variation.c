@@ -167,12 +167,12 @@ static const char *make_relative(struct document *d, struct gn_yaml *parent, con
 			   *path = written ? gn_yaml_relocated(y) ?: written : NULL;
 
 		if (!path && !gn_has_word("environment args", y->key ?: "-"))
-			outside = make_relative(d, y, project, dir) ?: outside;
-		else if (path && (gn_is_below(path, project) || gn_is_below(project, path)))
+			path = make_relative(d, y, project, dir);
+		if (written && (gn_is_below(path, project) || gn_is_below(project, path)))
 			y->text = gn_arena_format(&d->arena, "%.*s%s", (int)(written - y->text), y->text,
 						  relative_path(d, path, dir));
-		else
-			outside = path ?: outside;
+		else if (path)
+			outside = path;
 	}
 	return outside;
 }

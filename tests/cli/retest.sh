@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# gossipnet retest with a simulated finding: its verdicts, the evidence for a pass, and the finding's README.md.
+# gossipnet retest with a simulated finding: its verdicts, the evidence for a pass, and the README.md.
 . "$(dirname "$0")/../lib.sh"
 cd "$work" || exit 1
 cp "$top"/tests/planted/{planted.h,one-way.c} .

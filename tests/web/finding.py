@@ -25,8 +25,9 @@ for title, banners in ("longest outage at most 100ms", 1), ("lost writes at most
         has("with its repeats", page.one("#finding").text, "it fails in 10 of 10 repeats")
         same("only a bound on time is distrusted", page.one("#headline").text.count("do not trust"), banners)
         page.until(lambda: page.all("#overview svg"))
-        has("a picture shows the witness", page.one("#overview").text, "an outage of" if banners else "write of v7")
-        same("the other results are folded", [p for p in page.all("#headline .figure") if p.is_displayed()], [])
+        has("a picture shows the witness", page.one("#overview").text,
+            "an outage of" if banners else "write of v7")
+        same("other results are folded", [p for p in page.all("#headline .figure") if p.is_displayed()], [])
         lines = "#course [data-source=output] mark + bdi"
         same("new output is marked, and stays text", page.texts(lines), ["<b>bold</b>"])
         if not banners:
