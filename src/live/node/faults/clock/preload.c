@@ -763,7 +763,7 @@ ssize_t read(int fd, void *buffer, size_t size)
 
 /* ---- the thread that watches the clock ---- */
 
-static _Atomic bool is_watched, has_main_exited;
+static _Atomic bool is_watched, has_main_exited, is_watcher_polling;
 
 static void signal_waiters(void)
 {
@@ -784,9 +784,10 @@ static void *watch_clock(void *argument)
 
 	watcher = gettid();
 	for (uint32_t seen = (uint32_t)(uintptr_t)argument;;) {
+		is_watcher_polling = has_main_exited;
 		gn_clock_await_change(settings(), seen,
-				      has_main_exited ? &(struct timespec){ 0, SECOND / 10 } : NULL);
-		if (has_main_exited && !stat("/proc/self/task", &st) && st.st_nlink <= 4)
+				      is_watcher_polling ? &(struct timespec){ 0, SECOND / 10 } : NULL);
+		if (is_watcher_polling && !stat("/proc/self/task", &st) && st.st_nlink <= 4)
 			return NULL;
 		if (seen == settings()->sequence)
 			continue;
@@ -814,10 +815,15 @@ static void start_watcher(void)
 	pthread_sigmask(SIG_SETMASK, &mask, NULL);
 }
 
+/* A single wakeup would be lost if the watcher were just about to sleep. */
 void pthread_exit(void *result)
 {
-	if (gettid() == getpid() && !atomic_exchange(&has_main_exited, true))
+	if (gettid() == getpid())
+		has_main_exited = true;
+	while (has_main_exited && is_watched && !is_watcher_polling) {
 		syscall(SYS_futex, &settings()->sequence, (long)FUTEX_WAKE, (long)INT_MAX, 0L, 0L, 0L);
+		sched_yield();
+	}
 	NEXT(pthread_exit)(result);
 	__builtin_unreachable();
 }
@@ -828,7 +834,7 @@ static void reset_in_child(void)
 {
 	is_watched = false;
 	watcher = 0;
-	has_main_exited = false;
+	has_main_exited = is_watcher_polling = false;
 	timers.n = 0;
 	timers.lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 }
