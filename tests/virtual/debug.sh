@@ -27,6 +27,7 @@ int main(int argc, char **argv)
 {
 	pthread_t t;
 	pthread_create(&t, NULL, count, argv[1]);
+	if (argc > 2) pthread_exit(NULL);
 	pause();
 }
 EOF
@@ -58,6 +59,9 @@ has "a breakpoint and a step" "$continued" "^9.*how == 'd'"
 has "the time that has passed is reported" "$continued" '^the cluster ran for (1\.9|2\.0)'
 at segv 1s -- sh -c 'exit 7' >/dev/null
 same "the exit status is the command's" $? 7
+pair 'exec ./counter segv alone' >alone.yaml
+virtual alone alone.yaml
+has "a process whose main thread has exited" "$(at alone 1s)" 'count \(how='
 
 clock='date +%s.%N'
 times() { grep -oE '189[0-9.]+' | uniq -c | awk '{print $1}' | xargs; }
@@ -91,6 +95,7 @@ virtual faults faults.yaml
 stopped=$(at faults 2s)
 has "the stack of a thread that waits for a slow disk" "$stopped" '#0 .*fsync'
 same "faults hide no stack, and no time passes" "$(grep -c 'no stack\|clock advanced' <<<"$stopped")" 0
+# shellcheck disable=SC2016
 has "a debugger beside faults" "$(at faults failure -- sh -c 'gdb -batch -p $(pidof counter) -ex "p ticks"')" '= 10$'
 
 "$top/tests/tools/make-image.py" --program "$PWD/counter" image.tar >/dev/null

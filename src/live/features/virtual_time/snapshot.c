@@ -151,31 +151,46 @@ static bool print_command(pid_t pid, bool is_in_container, FILE *out)
 	return !is_own;
 }
 
+/* Return a living thread of @pid if it is in the network namespace @netns, or 0. The main one may have
+ * exited. */
+static pid_t thread_in(pid_t pid, ino_t netns)
+{
+	char path[64];
+	struct stat st;
+
+	GN_EACH_PID (thread, "/proc/%d/task", pid) {
+		snprintf(path, sizeof(path), "/proc/%d/ns/net", thread.pid);
+		if (stat(path, &st) == 0)
+			return st.st_ino == netns ? thread.pid : 0;
+	}
+	return 0;
+}
+
 static void print_node(struct emulation *e, uint32_t v, pid_t failing, FILE *out)
 {
 	static const char *const tables[] = { "tcp", "tcp6", "udp", "udp6" };
 	const char *name = e->t->nodes[v].name;
 	const bool is_container = gn_container_of(e->t, v);
-	struct stat node, its;
-	char path[64];
+	struct stat node;
 	bool is_first = true;
 
 	if (fstat(gn_emulation_netns(e, name, NULL), &node) < 0)
 		return;
 	GN_EACH_PID (process, "/proc") {
-		snprintf(path, sizeof(path), "/proc/%d/ns/net", process.pid);
-		if (stat(path, &its) < 0 || its.st_ino != node.st_ino)
+		const pid_t pid = thread_in(process.pid, node.st_ino);
+
+		if (!pid)
 			continue;
 		if (is_first)
 			fprintf(out, "%s\n", name);
 		is_first = false;
-		const bool is_program = print_command(process.pid, is_container, out);
+		const bool is_program = print_command(pid, is_container, out);
 
-		print_threads(process.pid, out);
+		print_threads(pid, out);
 		for (size_t i = 0; i < GN_ARRAY_LEN(tables); i++)
-			print_sockets(e->t, process.pid, tables[i], out);
+			print_sockets(e->t, pid, tables[i], out);
 		if (is_program && !e->o->replay.command)
-			gn_stacks_print(process.pid, is_container, failing, out);
+			gn_stacks_print(pid, is_container, failing, out);
 	}
 	if (is_first)
 		fprintf(out, "%s\n  no process\n", name);
