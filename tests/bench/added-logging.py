@@ -54,11 +54,12 @@ def run(file, result, *options):
 
 
 def measure(name, file, verbose, result):
-    pairs = []
+    pairs, group = [], name.split("-")[0] if name in GALLERY else 0
     for seed in range(1, SEEDS_MAX + 1):
         plain = run(file, result, f"--seed={seed}")
         if plain[0]:
-            pairs.append((plain, run(file, result, f"--seed={seed}", f"--set=nodes.0.command={verbose}")))
+            option = f"--set=nodes.{group}.command={verbose}"
+            pairs.append((plain, run(file, result, f"--seed={seed}", option)))
         if len(pairs) == 10:
             break
     recurred = sum(a[0] <= b[0] for a, b in pairs)
