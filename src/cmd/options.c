@@ -62,6 +62,14 @@ static int parse_with(struct gn_options *o, const char *value, struct gn_err *er
 	return access(value, R_OK) ? gn_fail(err, -EINVAL, "--with %s: %s", value, strerror(errno)) : 0;
 }
 
+static int parse_without(struct gn_options *o, const char *value, struct gn_err *err)
+{
+	if (o->without)
+		return gn_fail(err, -EINVAL, "--without is given twice; separate the entries with commas");
+	o->without = value;
+	return 0;
+}
+
 static int parse_duration(const char *option, const char *value, gn_dur *ret, struct gn_err *err)
 {
 	const char *unit;
@@ -143,7 +151,7 @@ static const struct option_row {
 	  TO(virtual_time) },
 	{ 0, "capture", NULL, "also capture the packets of all links", TO(capture) },
 	{ 0, "without", "ENTRIES", "omit the later faults of these entries of the schedule, or all",
-	  TO(without) },
+	  .parse = parse_without },
 	{ 0, "outside", NULL, "run CMD with this machine's files instead of those of a container",
 	  TO(outside) },
 	{ 0, "bisect", NULL, "find the moment from which the failure is inevitable", TO(bisect) },

@@ -127,9 +127,10 @@ static bool has_same_failure(const char *original, const struct gn_retest *t)
 {
 	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/%u", t->dir, t->first_failed);
 	struct gn_run_failure failure;
+	const int r =
+		gn_run_failure_read(original, &failure, NULL) ?: gn_run_failure_recurs(&failure, dir, NULL);
 
-	return !gn_run_failure_read(original, &failure, NULL) &&
-	       gn_run_failure_recurs(&failure, dir, NULL) == GN_FAILURE_RECURS;
+	return r == GN_FAILURE_RECURS || r == GN_FAILURE_SIMILAR;
 }
 
 /* With --set, the program may be another one than that of the result. */

@@ -166,6 +166,10 @@ static const char *make_relative(struct document *d, struct gn_yaml *parent, con
 		const char *written = path_in(parent, y),
 			   *path = written ? gn_yaml_relocated(y) ?: written : NULL;
 
+		if (!written && y->text && project[1] && strstr(y->text, project))
+			gn_log(GN_LOG_WARNING,
+			       "a command or variable contains %s, so a copy of the test would still use that directory; make the path relative",
+			       project);
 		if (!path && !gn_has_word("environment args", y->key ?: "-"))
 			path = make_relative(d, y, project, dir);
 		if (written && (gn_is_below(path, project) || gn_is_below(project, path)))
@@ -185,7 +189,8 @@ char *gn_portable_text(const char *text, const char *dir)
 	const char *outside = project ? make_relative(&d, tree, project, dir) : NULL;
 
 	if (outside)
-		gn_log(GN_LOG_WARNING, "the finding uses %s, which is outside the working directory",
+		gn_log(GN_LOG_WARNING,
+		       "the finding uses %s, which is outside the working directory; to test your own copy, use an option such as --set nodes.NAME.folder=.",
 		       outside);
 	return gn_yaml_emit(tree);
 }

@@ -34,7 +34,7 @@ static struct gn_branch branch_of(const struct bisection *b, gn_time at, uint32_
 				   .omitted.all = b->original->topology->n_actions && i % 2 == 0 };
 }
 
-/* The exit status of the child is an enum gn_recurrence. */
+/* The exit status of the child is an enum gn_recurrence. Another seed is expected to move a crash. */
 static pid_t start_continuation(const struct bisection *b, struct gn_branch branch, struct gn_err *err)
 {
 	const pid_t pid = gn_spawn(
@@ -51,7 +51,7 @@ static pid_t start_continuation(const struct bisection *b, struct gn_branch bran
 		gn_log(GN_LOG_ERROR, "%s: %s", o.output, err->text);
 	else
 		gn_tree_remove(o.output);
-	_exit(r < 0 ? EXIT_BROKEN : r);
+	_exit(r < 0 ? EXIT_BROKEN : r == GN_FAILURE_SIMILAR ? GN_FAILURE_RECURS : r);
 }
 
 static void print_options(const struct gn_branch *branch, FILE *out)
@@ -114,7 +114,9 @@ int gn_replay_bisect(const struct gn_original *original, const struct gn_run_fai
 		     FILE *out, struct gn_err *err)
 {
 	struct bisection b = { original, failure, runs, .out = out };
-	gn_time from = failure->until;
+	/* The witness of a check can precede its cause, as the acknowledgment of a lost write does. */
+	const gn_time end = failure->kind == GN_FAILED_PROGRAM ? failure->at : failure->end;
+	gn_time from = end;
 	int r = is_inevitable(&b, 0, err);
 
 	if (r > 0)
@@ -122,7 +124,7 @@ int gn_replay_bisect(const struct gn_original *original, const struct gn_run_fai
 		      out);
 	if (r)
 		return GN_MIN(r, 0);
-	while (from - b.escape.at > GN_MAX(PRECISION, (failure->until - from) / PRECISION_SHARE)) {
+	while (from - b.escape.at > GN_MAX(PRECISION, (end - from) / PRECISION_SHARE)) {
 		const gn_time middle = (b.escape.at + from) / 2 / GN_MSEC * GN_MSEC;
 
 		r = is_inevitable(&b, middle, err);

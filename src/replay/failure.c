@@ -20,13 +20,15 @@ static int64_t kind_of_reason(sqlite3 *db)
 		       : 0;
 }
 
-/* A program announces an exit or an abort, but no other signal. */
 static void read_crash(sqlite3 *db, struct gn_run_failure *f)
 {
 	const struct gn_row at = GN_ROW(gn_ns(f->at));
 
-	GN_EACH_OPTIONAL_ROW (q, db, "SELECT status FROM " CRASHES " AND t_ns = ?", at)
+	GN_EACH_OPTIONAL_ROW (q, db, "SELECT status, output FROM " CRASHES " AND t_ns = ?", at) {
 		gn_fail(&f->name, 0, "%s", gn_db_string(q, 0));
+		gn_fail(&f->output, 0, "%s", gn_db_string(q, 1));
+	}
+	/* A program announces an exit or an abort, but no other signal. */
 	GN_EACH_OPTIONAL_ROW (q, db,
 			      "SELECT line FROM " LAST_LINES " AND c.t_ns = ? AND instr(line, c.output) = 1"
 			      " AND status NOT GLOB 'by signal [^6]*' ORDER BY o.rowid DESC LIMIT 1",
@@ -48,15 +50,13 @@ int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_e
 	*ret = (struct gn_run_failure){ .node = GN_NONE };
 	const int64_t cut = gn_run_meta_int(db, "real_time_limit_reached_ns", INT64_MAX);
 
-	ret->at = ret->until = ret->end = (gn_time)GN_MAX(GN_MIN(gn_run_meta_int(db, "ended_ns", 0), cut), 0);
+	ret->at = ret->end = (gn_time)GN_MAX(GN_MIN(gn_run_meta_int(db, "ended_ns", 0), cut), 0);
 	if (gn_run_meta(db, "failure_reason", ret->text.text, sizeof(ret->text.text)))
 		ret->kind = GN_FAILED_RUN;
-	GN_EACH_OPTIONAL_ROW (
-		q, db, "SELECT max(t_ns, 0), max(until_ns, 0), node FROM focus ORDER BY t_ns DESC LIMIT 1",
-		GN_NO_ARGS) {
+	GN_EACH_OPTIONAL_ROW (q, db, "SELECT max(t_ns, 0), node FROM focus ORDER BY t_ns DESC LIMIT 1",
+			      GN_NO_ARGS) {
 		ret->at = (gn_time)sqlite3_column_int64(q, 0);
-		ret->until = GN_MAX(ret->at, (gn_time)sqlite3_column_int64(q, 1));
-		ret->node = (uint32_t)sqlite3_column_int64(q, 2) - 1;
+		ret->node = (uint32_t)sqlite3_column_int64(q, 1) - 1;
 		ret->has_witness = true;
 	}
 	GN_EACH_OPTIONAL_ROW (q, db, finding, GN_NO_ARGS) {
@@ -75,18 +75,23 @@ int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_e
 	return 0;
 }
 
-static bool has_crash(sqlite3 *db, const struct gn_run_failure *f)
+/* Without last words, only the node and the time show that a crash with the same status is the same one. */
+static enum gn_recurrence find_crash(sqlite3 *db, const struct gn_run_failure *f)
 {
-	const struct gn_row status = GN_ROW(gn_text(f->name.text));
-	bool is_found = false;
+	static const char sql[] =
+		"SELECT output, node = ?2 AND abs(t_ns - ?3) < 1e5 FROM " CRASHES " AND status = ?1"
+		" UNION SELECT line, 0 FROM " LAST_LINES " AND status = ?1";
+	enum gn_recurrence result = GN_FAILURE_GONE;
 
-	GN_EACH_OPTIONAL_ROW (q, db,
-			      "SELECT output FROM " CRASHES " AND status = ?1"
-			      " UNION SELECT line FROM " LAST_LINES " AND status = ?1",
-			      status)
-		is_found =
-			is_found || !f->words || gn_explain_kind_of_line(db, gn_db_string(q, 0)) == f->words;
-	return is_found;
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_ROW(gn_text(f->name.text), gn_id(f->node), gn_ns(f->at))) {
+		const char *line = gn_db_string(q, 0);
+
+		if (f->words ? strstr(line, f->output.text) || gn_explain_kind_of_line(db, line) == f->words
+			     : sqlite3_column_int(q, 1))
+			return GN_FAILURE_RECURS;
+		result = f->words ? result : GN_FAILURE_SIMILAR;
+	}
+	return result;
 }
 
 int gn_run_failure_recurs(const struct gn_run_failure *f, const char *dir, struct gn_err *err)
@@ -98,7 +103,7 @@ int gn_run_failure_recurs(const struct gn_run_failure *f, const char *dir, struc
 	if (r || f->kind == GN_FAILED_NOTHING)
 		return r ?: GN_FAILURE_GONE;
 	if (f->kind == GN_FAILED_PROGRAM)
-		return has_crash(db, f) ? GN_FAILURE_RECURS : GN_FAILURE_GONE;
+		return (int)find_crash(db, f);
 	if (f->kind == GN_FAILED_RUN)
 		return kind_of_reason(db) == f->words ? GN_FAILURE_RECURS : GN_FAILURE_GONE;
 	GN_EACH_ROW (q, db,

@@ -11,16 +11,23 @@ struct gn_run_failure {
 	struct gn_err
 		name;  /* the title of the check, the text of the command, or the status of the program */
 	int64_t words; /* the kind of the program's last words, or of the reason why the run failed; or 0 */
-	gn_time at, until; /* of the last part of the witness; both are @end if there is none */
-	gn_time end;	   /* of the part of the run that a replay can repeat */
+	struct gn_err output; /* the program's last line */
+	gn_time at;	      /* when the latest record of the witness begins, or @end if there is none */
+	gn_time end;	      /* of the part of the run that a replay can repeat */
 	bool has_witness;
-	uint32_t node; /* of that part, or GN_NONE */
+	uint32_t node; /* of that record, or GN_NONE */
 };
 
 /* Describe the failure of the result in @dir. Return: 0, also if nothing has failed; or -Exxx. */
 int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_err *err);
 
-enum gn_recurrence { GN_FAILURE_GONE, GN_FAILURE_RECURS, GN_FAILURE_UNJUDGED };
+enum gn_recurrence {
+	GN_FAILURE_GONE,
+	GN_FAILURE_RECURS,
+	GN_FAILURE_UNJUDGED,
+	GN_FAILURE_SIMILAR, /* a crash without last words has the same status, at another time or in another
+			       node */
+};
 
 /* Look for @f among all failures of the result in @dir, at any time and in any node. Return: an enum
  * gn_recurrence, or -Exxx. */

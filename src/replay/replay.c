@@ -93,9 +93,7 @@ static int print_stopped(const char *dir, const struct gn_replay_options *o, FIL
 
 	if (r)
 		return r;
-	GN_CLEANUP(gn_fclose_p) FILE *snapshot = fopen(path, "re");
-
-	if (!snapshot)
+	if (access(path, R_OK))
 		return gn_fail(err, -EIO, "the replay has ended before the time of --at; see %s/log", dir);
 	if (o->command)
 		return 0;
@@ -107,8 +105,11 @@ static int print_stopped(const char *dir, const struct gn_replay_options *o, FIL
 			fprintf(out, "%s\n", line);
 		}
 	}
-	for (int c; (c = getc(snapshot)) != EOF;)
+	FILE *snapshot = fopen(path, "re");
+
+	for (int c; snapshot && (c = getc(snapshot)) != EOF;)
 		putc(c, out);
+	gn_fclose_p(&snapshot);
 	return 0;
 }
 
@@ -126,6 +127,8 @@ static int print_recurrence(const struct gn_run_failure *before, const char *dir
 		      out);
 	else if (r == GN_FAILURE_RECURS)
 		fputs("failure: the same failure recurred\n", out);
+	else if (r == GN_FAILURE_SIMILAR)
+		fputs("failure: POSSIBLY the same; only the status of the crash is known to be equal\n", out);
 	else if (r == GN_FAILURE_UNJUDGED)
 		fputs("failure: UNKNOWN; the replay could not judge what had failed\n", out);
 	else

@@ -44,13 +44,18 @@ static int find_project(struct gn_view *v, const char *result, struct gn_err *er
 {
 	GN_CLEANUP(gn_free_p) char *top = gn_strdup(v->project), *above = gn_strdup(result);
 	GN_CLEANUP(gn_free_p) char *here = getcwd(NULL, 0);
+	bool is_found = false;
 
 	while (*top && !gn_is_below(gn_inputs_fact(&v->then, "result"), top))
 		cut_last_name(top);
-	while (cut_last_name(above))
-		if (has_project(v, v->present = TEXT(v, "%s%s", above, v->project + strlen(top))))
-			return 0;
-	if (!(here && has_project(v, v->present = TEXT(v, "%s", here))))
+	while (!is_found && cut_last_name(above))
+		is_found = has_project(v, v->present = TEXT(v, "%s%s", above, v->project + strlen(top)));
+	if (is_found && gn_is_below(result, v->present))
+		return 0;
+	/* A result outside its project belongs to the copy in which the user works. */
+	if (here && has_project(v, here))
+		v->present = TEXT(v, "%s", here);
+	else if (!is_found)
 		v->present = v->project;
 	if (access(v->present, F_OK) && !has_project(v, v->present))
 		return gn_fail(
@@ -60,8 +65,8 @@ static int find_project(struct gn_view *v, const char *result, struct gn_err *er
 			result, v->project);
 	if (v->present == v->project && !gn_is_below(result, top) && !access(v->project, F_OK))
 		gn_log(GN_LOG_ERROR, /* even with --quiet */
-		       "warning: %s lies outside its project, so the programs get the files of %s", result,
-		       v->project);
+		       "warning: no copy of the project lies near %s, so the programs get the files of %s",
+		       result, v->project);
 	return 0;
 }
 
