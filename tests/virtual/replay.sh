@@ -104,6 +104,7 @@ pair '/usr/bin/python3 generated.py; sleep 9' >generated/t.yaml
 virtual unrecorded generated/t.yaml
 has "an input that no result records: the first call" "$(gn replay unrecorded -q 2>&1)" \
 	'first: .* in node a, python3 .*write\(\)'
+mkdir -p results/leaks
 virtual results/leaks/1 leaks.yaml
 replays "a result in a directory with the name of its program" results/leaks/1
 
