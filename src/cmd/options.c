@@ -222,8 +222,7 @@ static const struct option_row {
 	  .parse = parse_with },
 	{ 0, "for", "TIME", "stop the hunt after TIME (default: 20m, unless --runs is given)",
 	  .parse = parse_for },
-	{ 0, "runs", "N",
-	  "extend a study to N runs; stop a retest or a hunt after N (hunt: 10000 without --for)", TO(runs) },
+	{ 0, "runs", "N", "extend a study to N runs", TO(runs) },
 	{ 0, "save", "FILE", "also write the test to FILE, with relative paths, for a repository", TO(save) },
 	{ 0, "findings", "N", "stop the hunt after N findings", TO(findings) },
 	{ 0, "strict", NULL, "fail a hunt whose budget is too short for its opening scenarios", TO(strict) },
@@ -250,6 +249,8 @@ static const char *help_of(const struct gn_command_row *c, const struct option_r
 	static const struct {
 		const char *command, *option, *help;
 	} own[] = {
+		{ "hunt", "runs", "stop after N runs (default: 10000 without --for)" },
+		{ "retest", "runs", "execute N variations (default: as many as a decision needs)" },
 		{ "replay", "at", "stop at TIME, failure or failure-TIME; show the stacks, or run CMD" },
 		{ "replay", "in", "show only NODE, or run CMD there (default: where the failure is)" },
 		{ "replay", "from", "continue differently from TIME or failure-TIME on" },

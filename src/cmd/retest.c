@@ -2,6 +2,7 @@
 /* `gossipnet retest`: execute a finding or a failed result as a regression test. */
 #include "hunt/retest.h"
 
+#include <fnmatch.h>
 #include <libgen.h>
 #include <string.h>
 
@@ -21,7 +22,8 @@ struct finding {
 	struct gn_original original; /* of a file, only the topology */
 	struct gn_retest_plan plan;
 	char *file, *property;
-	bool is_packed;
+	struct gn_moved_project project;
+	bool is_packed; /* the images and bind mounts come from an archive */
 };
 
 static void finding_done(struct finding *f)
@@ -46,19 +48,29 @@ static int open_database(const char *name, struct gn_original *ret, struct gn_er
 	return gn_check_virtual_time_user(err) ?: gn_original_open(name, ret, err);
 }
 
+static bool sets_images(const struct gn_options *o)
+{
+	for (size_t i = 0; i < o->n_sets; i++)
+		if (!fnmatch("nodes.*([!=]).@(image|build|volumes)[.=]*", o->sets[i], FNM_EXTMATCH))
+			return true;
+	return false;
+}
+
 /* Unlike a replay, a retest needs the present images and bind mounts, which have the correction. */
 static int load_result(const struct gn_options *o, struct finding *f, struct gn_err *err)
 {
 	struct gn_original *from = &f->original;
 
 	f->file = gn_format("%s/topology.yaml", from->dir);
-	f->is_packed = from->view.now.n && *from->view.archive;
+	f->is_packed = from->view.now.n && *from->view.archive && !sets_images(o);
 	const int r = gn_options_load(o, f->file, f->is_packed ? GN_LOAD_TO_REPLAY : GN_LOAD_TO_HUNT,
 				      &from->topology, err);
 
 	if (r || !from->view.now.n)
 		return r;
 	from->run.inputs = &from->view.now;
+	f->project = (struct gn_moved_project){ from->view.project, o->save ? gn_view_own_project(&from->view)
+									    : from->view.present };
 	return gn_first_container(from->topology) && !f->is_packed
 		       ? 0
 		       : gn_original_prepare(from, "", o->trust, err);
@@ -155,28 +167,33 @@ static void keep_measurement(const struct gn_options *o, const char *result, str
 }
 
 /* Return the test as the text of the file @path, whose directory exists. The caller frees it. */
-static char *portable_text(const struct gn_retest *t, const char *path)
+static char *portable_text(const struct finding *f, const struct gn_retest *t, const char *path)
 {
 	GN_CLEANUP(gn_free_p) char *copy = gn_strdup(path), *dir = realpath(dirname(copy), NULL);
 	GN_CLEANUP(gn_free_p) char *key = gn_retest_plan_text(&t->plan);
 	GN_CLEANUP(gn_free_p)
 	char *rest = gn_trial_text(t->subject,
 				   &(struct gn_trial){ t->subject->topology->seed, .duration = t->duration });
-	GN_CLEANUP(gn_free_p) char *portable = gn_portable_text(rest, dir ?: "/");
+	GN_CLEANUP(gn_free_p) char *portable = gn_portable_text(rest, f->project, dir ?: "/");
 
 	return gn_format("# A regression test for gossipnet retest; see gossipnet-hunt(7).\n%s%s", key,
 			 portable);
 }
 
 /* Without --save, this only warns of paths that lead to another project. */
-static int save_test(const struct gn_options *o, const struct gn_retest *t, struct gn_err *err)
+static int save_test(const struct gn_options *o, const struct finding *f, const struct gn_retest *t,
+		     struct gn_err *err)
 {
 	int r = o->save ? gn_mkdir_above(o->save, &(unsigned){ 0 }, err) : 0;
-	GN_CLEANUP(gn_free_p) char *text = portable_text(t, o->save ?: ".");
+	GN_CLEANUP(gn_free_p) char *text = portable_text(f, t, o->save ?: ".");
 
 	if (!r && o->save && (r = gn_save_bytes(o->save, text, strlen(text))))
 		gn_fail(err, r, "cannot write %s: %s; choose another file with --save", o->save,
 			strerror(-r));
+	if (!r && o->save && f->is_packed && strstr(text, ".unpacked/"))
+		gn_log(GN_LOG_WARNING,
+		       "%s needs the unpacked archive; save the test in your own copy of the project, or name your files with --set",
+		       o->save);
 	return r;
 }
 
@@ -222,12 +239,12 @@ static int retest(const struct gn_options *o, const struct finding *f, struct gn
 	fflush(stdout);
 	if (t->measured)
 		keep_measurement(o, f->original.dir, t);
-	return r < 0 ? r : save_test(o, t, err) ?: r;
+	return r < 0 ? r : save_test(o, f, t, err) ?: r;
 }
 
 int cmd_retest(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
-	GN_CLEANUP(finding_done) struct finding f = { 0 };
+	GN_CLEANUP(finding_done) struct finding f = { .project = { "", "" } };
 	uint64_t runs = 0, cores = GN_MIN(gn_sim_cpu_count(), GN_HUNT_PARALLEL_MAX);
 
 	if (o->save && !is_yaml(o->save))

@@ -156,42 +156,64 @@ static const char *path_in(const struct gn_yaml *parent, const struct gn_yaml *y
 		       : NULL;
 }
 
-/* Return a path outside the directory @project, or NULL. */
-static const char *make_relative(struct document *d, struct gn_yaml *parent, const char *project,
-				 const char *dir)
+struct porting {
+	struct document *d;
+	struct gn_moved_project project;
+	const char *here, *dir;
+	const char *outside; /* a path that is not in @here, or NULL */
+};
+
+static void port_path(struct porting *p, struct gn_yaml *y, const char *written)
 {
-	const char *outside = NULL;
+	const char *then = p->project.then, *path = gn_yaml_relocated(y) ?: written;
 
-	for (struct gn_yaml *y = parent->first; y; y = y->next) {
-		const char *written = path_in(parent, y),
-			   *path = written ? gn_yaml_relocated(y) ?: written : NULL;
-
-		if (!written && y->text && project[1] && strstr(y->text, project))
-			gn_log(GN_LOG_WARNING,
-			       "a command or variable contains %s, so a copy of the test would still use that directory; make the path relative",
-			       project);
-		if (!path && !gn_has_word("environment args", y->key ?: "-"))
-			path = make_relative(d, y, project, dir);
-		if (written && (gn_is_below(path, project) || gn_is_below(project, path)))
-			y->text = gn_arena_format(&d->arena, "%.*s%s", (int)(written - y->text), y->text,
-						  relative_path(d, path, dir));
-		else if (path)
-			outside = path;
-	}
-	return outside;
+	if (*then && gn_is_below(written, then))
+		path = gn_arena_format(&p->d->arena, "%s%s", p->project.now, written + strlen(then));
+	if (gn_is_below(path, p->here) || gn_is_below(p->here, path))
+		path = relative_path(p->d, path, p->dir);
+	else
+		p->outside = path;
+	y->text = gn_arena_format(&p->d->arena, "%.*s%s", (int)(written - y->text), y->text, path);
 }
 
-char *gn_portable_text(const char *text, const char *dir)
+static void warn_if_contained(const char *text, const char *dir)
+{
+	if (strlen(dir) > 1 && strstr(text, dir))
+		gn_log(GN_LOG_WARNING,
+		       "a command or variable contains %s, so a copy of the test would still use that directory; make the path relative",
+		       dir);
+}
+
+/* The keys of an environment are the user's, so they do not mark paths. */
+static void port_tree(struct porting *p, struct gn_yaml *parent)
+{
+	const char *then = p->project.then;
+
+	for (struct gn_yaml *y = parent->first; y; y = y->next) {
+		const char *written =
+			gn_has_word("environment args", parent->key ?: "-") ? NULL : path_in(parent, y);
+
+		if (written)
+			port_path(p, y, written);
+		else if (y->text)
+			warn_if_contained(y->text, *then && strstr(y->text, then) ? then : p->here);
+		port_tree(p, y);
+	}
+}
+
+char *gn_portable_text(const char *text, struct gn_moved_project project, const char *dir)
 {
 	GN_CLEANUP(document_done) struct document d = { 0 };
-	GN_CLEANUP(gn_free_p) char *project = getcwd(NULL, 0);
+	GN_CLEANUP(gn_free_p) char *here = getcwd(NULL, 0);
+	struct porting p = { &d, project, here, .dir = dir };
 	struct gn_yaml *tree = parse(&d, text);
-	const char *outside = project ? make_relative(&d, tree, project, dir) : NULL;
 
-	if (outside)
+	if (here)
+		port_tree(&p, tree);
+	if (p.outside)
 		gn_log(GN_LOG_WARNING,
 		       "the finding uses %s, which is outside the working directory; to test your own copy, use an option such as --set nodes.NAME.folder=.",
-		       outside);
+		       p.outside);
 	return gn_yaml_emit(tree);
 }
 

@@ -18,9 +18,13 @@ uint32_t gn_variation_digest(const struct gn_retest_plan *plan, const char *text
 /* Return the key `retest` as YAML, which the caller frees. */
 char *gn_retest_plan_text(const struct gn_retest_plan *plan);
 
+struct gn_moved_project {
+	const char *then, *now; /* its directory in a result, and in place of that; or "" */
+};
+
 /* Return the topology @text for a file in the absolute directory @dir: its paths that lie in the working
  * directory become relative. Warn of the others. The caller frees the result. */
-char *gn_portable_text(const char *text, const char *dir);
+char *gn_portable_text(const char *text, struct gn_moved_project project, const char *dir);
 
 /* Put the key `retest` into the topology of the result in @dir. */
 int gn_retest_plan_store(const struct gn_retest_plan *plan, const char *dir, struct gn_err *err);

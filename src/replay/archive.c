@@ -61,16 +61,18 @@ static bool is_output(const struct packing *p, const struct stat *st)
 	       (st->st_ino == p->archive.st_ino || st->st_ino == p->replaced.st_ino);
 }
 
-/* A replay creates the nodes' data and the core files again. */
+/* A replay creates the nodes' data and the core files again. A finding's README names commands that
+ * work only on the finder's machine, unlike its README.md. */
 static bool travels(const struct gn_walk *w, bool is_result)
 {
 	if (!is_result)
 		return !w->depth || (strcmp(w->name, ".git") && faccessat(w->fd, "run.db", F_OK, 0) &&
 				     faccessat(w->fd, "hunt.db", F_OK, 0));
 	if (S_ISDIR(w->st.st_mode))
-		return !w->depth || !strcmp(w->path, "/baseline") ||
+		return !w->depth || gn_has_word("/baseline /" GN_CORES_DIR, w->path) ||
 		       (gn_is_below(w->path, "/nodes") && w->depth < 3);
-	return S_ISREG(w->st.st_mode) && !gn_has_word(SUMS " run.db-shm", w->name);
+	return S_ISREG(w->st.st_mode) && !gn_has_word(SUMS " run.db-shm README", w->name) &&
+	       !gn_ends_with(w->name, ".core");
 }
 
 /* Add the tree @dir under the name @top, which is "" for the result. */

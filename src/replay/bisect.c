@@ -2,11 +2,11 @@
 /* Finds the moment from which a failure is inevitable: every continuation from there has the failure,
  * whatever its seed, and with or without the later faults. */
 #include <inttypes.h>
-#include <sched.h>
 #include <string.h>
 
 #include "replay/replay.h"
 #include "report/format.h"
+#include "sim/sim.h"
 #include "store/tree.h"
 #include "util/log.h"
 #include "util/spawn.h"
@@ -65,12 +65,10 @@ static int is_inevitable(struct bisection *b, gn_time at, struct gn_err *err)
 	GN_CLEANUP(gn_free_p) pid_t *children = gn_alloc(b->runs, sizeof(*children));
 	int status = GN_FAILURE_RECURS;
 	uint32_t started = 0, ended = 0, last = 0;
-	cpu_set_t cores = { 0 };
 
-	sched_getaffinity(0, sizeof(cores), &cores);
 	fflush(b->out);
 	while (status == GN_FAILURE_RECURS && ended < b->runs) {
-		for (; started < GN_MIN(b->runs, ended + (uint32_t)GN_MAX(CPU_COUNT(&cores), 1)); started++)
+		for (; started < GN_MIN(b->runs, ended + gn_sim_cpu_count()); started++)
 			children[started] = start_continuation(b, branch_of(b, at, started), err);
 		for (; ended < started; ended++) {
 			const int its =

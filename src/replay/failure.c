@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "replay/failure.h"
 
+#include <dirent.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <string.h>
 
 #include "metrics/derive.h"
 #include "report/explain/steps.h"
+#include "store/directory.h"
 #include "util/printable.h"
 
 #define CRASHES "crash AS c WHERE kind IN ('unexpected', 'stopping')"
@@ -20,6 +24,59 @@ static int64_t kind_of_reason(sqlite3 *db)
 		       : 0;
 }
 
+/* Return the hash of the functions in a stack, or 0 if one outside the C library has no name. */
+static uint64_t hash_stack(const char *path)
+{
+	GN_CLEANUP(gn_close_p) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	char text[16384] = "", *rest = text, function[256];
+	uint64_t hash = GN_HASH_START;
+	unsigned n = 0, frame;
+
+	read(fd, text, sizeof(text) - 1);
+	for (const char *line; (line = strsep(&rest, "\n"));) {
+		if (sscanf(line, " #%u %255[^\n]", &frame, function) != 2)
+			continue;
+		if (frame != n++ || (*function == '?' && !strstr(line, "/libc.so")))
+			return 0;
+		const char *arguments = strstr(function, " (");
+
+		hash = gn_hash_bytes(hash, function,
+				     arguments ? (size_t)(arguments - function) : strlen(function));
+	}
+	return n ? hash : 0;
+}
+
+/* Return the hash of the stack that all core files of the result in @dir have in common, or 0. */
+static uint64_t common_stack(const char *dir)
+{
+	GN_CLEANUP(gn_free_p) char *cores = gn_format("%s/" GN_CORES_DIR, dir);
+	GN_CLEANUP(gn_free_p) struct dirent **entries = NULL;
+	uint64_t common = 0;
+
+	for (int i = 0, stacks = 0, n = scandir(cores, &entries, NULL, NULL); i < n; free(entries[i++])) {
+		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", cores, entries[i]->d_name);
+
+		if (!gn_ends_with(path, ".stack"))
+			continue;
+		const uint64_t hash = hash_stack(path);
+
+		common = !stacks++ || hash == common ? hash : 0;
+	}
+	return common;
+}
+
+/* A program announces an exit or an abort, but no other signal. A shell turns the signal of its child into a
+ * status, and its own remark is the same for every crash. */
+static bool has_last_words(const char *status, const char *output)
+{
+	int n = 0;
+
+	if (sscanf(status, "by signal %d", &n) == 1)
+		return n == SIGABRT;
+	sscanf(status, "with status %d", &n);
+	return n <= 128 || n > 128 + SIGSYS || (n == 128 + SIGABRT && !strstr(output, strsignal(SIGABRT)));
+}
+
 static void read_crash(sqlite3 *db, struct gn_run_failure *f)
 {
 	const struct gn_row at = GN_ROW(gn_ns(f->at));
@@ -28,10 +85,11 @@ static void read_crash(sqlite3 *db, struct gn_run_failure *f)
 		gn_fail(&f->name, 0, "%s", gn_db_string(q, 0));
 		gn_fail(&f->output, 0, "%s", gn_db_string(q, 1));
 	}
-	/* A program announces an exit or an abort, but no other signal. */
+	if (!has_last_words(f->name.text, f->output.text))
+		return;
 	GN_EACH_OPTIONAL_ROW (q, db,
 			      "SELECT line FROM " LAST_LINES " AND c.t_ns = ? AND instr(line, c.output) = 1"
-			      " AND status NOT GLOB 'by signal [^6]*' ORDER BY o.rowid DESC LIMIT 1",
+			      " ORDER BY o.rowid DESC LIMIT 1",
 			      at)
 		f->words = gn_explain_kind_of_line(db, gn_db_string(q, 0));
 }
@@ -47,7 +105,7 @@ int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_e
 
 	if (r)
 		return r;
-	*ret = (struct gn_run_failure){ .node = GN_NONE };
+	*ret = (struct gn_run_failure){ .node = GN_NONE, .stack = common_stack(dir) };
 	const int64_t cut = gn_run_meta_int(db, "real_time_limit_reached_ns", INT64_MAX);
 
 	ret->at = ret->end = (gn_time)GN_MAX(GN_MIN(gn_run_meta_int(db, "ended_ns", 0), cut), 0);
@@ -75,8 +133,9 @@ int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_e
 	return 0;
 }
 
-/* Without last words, only the node and the time show that a crash with the same status is the same one. */
-static enum gn_recurrence find_crash(sqlite3 *db, const struct gn_run_failure *f)
+/* Without last words, only the @stack, or the node and the time, show that a crash with the same status is
+ * the same one. */
+static enum gn_recurrence find_crash(sqlite3 *db, uint64_t stack, const struct gn_run_failure *f)
 {
 	static const char sql[] =
 		"SELECT output, node = ?2 AND abs(t_ns - ?3) < 1e5 FROM " CRASHES " AND status = ?1"
@@ -87,7 +146,8 @@ static enum gn_recurrence find_crash(sqlite3 *db, const struct gn_run_failure *f
 		const char *line = gn_db_string(q, 0);
 
 		if (f->words ? strstr(line, f->output.text) || gn_explain_kind_of_line(db, line) == f->words
-			     : sqlite3_column_int(q, 1))
+		    : stack && f->stack ? stack == f->stack
+					: sqlite3_column_int(q, 1))
 			return GN_FAILURE_RECURS;
 		result = f->words ? result : GN_FAILURE_SIMILAR;
 	}
@@ -103,7 +163,7 @@ int gn_run_failure_recurs(const struct gn_run_failure *f, const char *dir, struc
 	if (r || f->kind == GN_FAILED_NOTHING)
 		return r ?: GN_FAILURE_GONE;
 	if (f->kind == GN_FAILED_PROGRAM)
-		return (int)find_crash(db, f);
+		return (int)find_crash(db, common_stack(dir), f);
 	if (f->kind == GN_FAILED_RUN)
 		return kind_of_reason(db) == f->words ? GN_FAILURE_RECURS : GN_FAILURE_GONE;
 	GN_EACH_ROW (q, db,

@@ -8,9 +8,10 @@
 struct gn_run_failure {
 	enum { GN_FAILED_NOTHING, GN_FAILED_CHECK, GN_FAILED_COMMAND, GN_FAILED_PROGRAM, GN_FAILED_RUN } kind;
 	struct gn_err text; /* printable */
-	struct gn_err
-		name;  /* the title of the check, the text of the command, or the status of the program */
-	int64_t words; /* the kind of the program's last words, or of the reason why the run failed; or 0 */
+	/* The title of the check, the text of the command, or the status of the program. */
+	struct gn_err name;
+	int64_t words;	/* the kind of the program's last words, or of the reason why the run failed; or 0 */
+	uint64_t stack; /* a hash of the functions in its core file, or 0 */
 	struct gn_err output; /* the program's last line */
 	gn_time at;	      /* when the latest record of the witness begins, or @end if there is none */
 	gn_time end;	      /* of the part of the run that a replay can repeat */
@@ -25,8 +26,7 @@ enum gn_recurrence {
 	GN_FAILURE_GONE,
 	GN_FAILURE_RECURS,
 	GN_FAILURE_UNJUDGED,
-	GN_FAILURE_SIMILAR, /* a crash without last words has the same status, at another time or in another
-			       node */
+	GN_FAILURE_SIMILAR, /* a crash without last words has only its status in common */
 };
 
 /* Look for @f among all failures of the result in @dir, at any time and in any node. Return: an enum

@@ -44,11 +44,13 @@ int gn_original_open(const char *name, struct gn_original *ret, struct gn_err *e
 	if (!gn_run_meta_is(ret->db, "system_calls_digest", NULL))
 		return gn_fail(err, -EINVAL, "%s is incomplete; replay a run that has reached its end",
 			       ret->dir);
-	if (unpacked)
-		gn_log(GN_LOG_INFO, "the archive is unpacked in %s; to change a program, edit %s/project",
-		       unpacked, unpacked);
 	gn_yaml_relocate(source_of, &ret->view.now);
-	return gn_view_open(ret->dir, &ret->view, err);
+	r = gn_view_open(ret->dir, &ret->view, err);
+	if (!r && *ret->view.archive && gn_ends_with(ret->dir, ".unpacked"))
+		gn_log(GN_LOG_INFO,
+		       "the programs come from %s/project; %zu of the files that they read %s changed",
+		       ret->dir, ret->view.n_changes, ret->view.n_changes == 1 ? "has" : "have");
+	return r;
 }
 
 /* Return the release of Linux on which the result in @dir ran, or NULL if the machine lacks that kernel. The
@@ -154,6 +156,7 @@ static void compare_fact(struct changes *c, const char *what, const char *then, 
 static void print_facts(struct changes *c, const struct gn_original *o, const struct gn_inputs *used)
 {
 	const struct gn_view *v = &o->view;
+	const char *topology = gn_inputs_fact(&v->then, "topology");
 	char build[128] = "";
 
 	gn_run_meta(o->db, "build", build, sizeof(build));
@@ -161,6 +164,9 @@ static void print_facts(struct changes *c, const struct gn_original *o, const st
 	if (!v->then.n)
 		print_change(
 			c, "possibly the user or a file at the original's paths, which it has not recorded");
+	if (*topology && used->n && !strcmp(build, gn_exact_version) &&
+	    strcmp(topology, gn_inputs_fact(used, "topology")))
+		print_change(c, "%s/topology.yaml has other contents", o->dir);
 	compare_fact(c, "the build of the kernel", gn_inputs_fact(&v->then, "kernel"),
 		     gn_inputs_fact(used, "kernel"));
 	compare_fact(c, "the processor", gn_inputs_fact(&v->then, "processor"),
@@ -168,8 +174,10 @@ static void print_facts(struct changes *c, const struct gn_original *o, const st
 }
 
 /* These changes are hidden from the programs. */
-static void print_places(struct changes *c, const struct gn_view *v)
+static void print_hidden(struct changes *c, const struct gn_original *o)
 {
+	const struct gn_view *v = &o->view;
+	const struct gn_sha256 origin = gn_input_digest(v->origin);
 	const struct gn_program_user u = gn_invoking_user();
 	GN_CLEANUP(gn_free_p) char *user = gn_format("%u:%u", u.uid, u.gid);
 	GN_CLEANUP(gn_free_p) char *project = gn_strdup(v->project);
@@ -177,6 +185,9 @@ static void print_places(struct changes *c, const struct gn_view *v)
 
 	compare_fact(c, "the user (which the programs do not see)", gn_inputs_fact(&v->then, "user"), user);
 	compare_fact(c, "the directory of the project", v->project, *v->archive ? "" : v->present);
+	if (*origin.text && strcmp(origin.text, gn_inputs_fact(&v->then, "origin_digest")))
+		print_change(c, "%s, which a replay does not use; edit %s/topology.yaml instead", v->origin,
+			     o->dir);
 	for (size_t i = 0; !*v->archive && !gn_is_below(v->present, parent) && i < v->now.n; i++) {
 		const struct gn_run_input *in = &v->now.all[i];
 
@@ -244,7 +255,7 @@ unsigned gn_original_print_changes(const struct gn_original *o, const char *repl
 
 	if (gn_inputs_read(replay, &used))
 		used.n = 0;
-	print_places(&c, &o->view);
+	print_hidden(&c, o);
 	const unsigned harmless = c.n;
 
 	print_facts(&c, o, &used);

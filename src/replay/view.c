@@ -70,6 +70,20 @@ static int find_project(struct gn_view *v, const char *result, struct gn_err *er
 	return 0;
 }
 
+const char *gn_view_own_project(struct gn_view *v)
+{
+	GN_CLEANUP(gn_free_p) char *here = getcwd(NULL, 0);
+
+	for (const char *tail = v->project; here && *v->archive && *tail;) {
+		tail = strchrnul(tail + 1, '/');
+		const char *dir = TEXT(v, "%s%s", here, tail);
+
+		if (has_project(v, dir))
+			return dir;
+	}
+	return v->present;
+}
+
 /* A program can also use a neighbor of its directory, such as ../bin, which has moved along with it. */
 static const char *moved_path(struct gn_view *v, const char *path)
 {
@@ -148,7 +162,6 @@ static int locate_all(struct gn_view *v, struct gn_err *err)
 {
 	struct gn_run_input *self = gn_inputs_find(&v->now, gn_inputs_fact(&v->now, "gossipnet"));
 	GN_CLEANUP(gn_free_p) char *executable = realpath("/proc/self/exe", NULL);
-	bool is_edited = false;
 
 	if (!executable)
 		return gn_fail(err, -errno, "cannot find the gossipnet executable: %m");
@@ -159,13 +172,15 @@ static int locate_all(struct gn_view *v, struct gn_err *err)
 		if (in == self)
 			in->source = TEXT(v, "%s", executable);
 		else if (*in->path == '/')
-			is_edited |= !!(v->changes[i] = locate(v, in));
+			v->n_changes += !!(v->changes[i] = locate(v, in));
 	}
 	/* An edited program may look for more than the original found, and Python does so in listings. */
 	for (struct gn_run_input *in = v->now.all; *v->archive && in < v->now.all + v->now.n; in++)
 		if (!*in->data ||
-		    (is_edited && !gn_is_below(in->path, v->project) && !gn_is_below(in->path, "/etc")))
+		    (v->n_changes && !gn_is_below(in->path, v->project) && !gn_is_below(in->path, "/etc")))
 			in->flags |= GN_INPUT_LISTS_MACHINE;
+	if (!*v->archive)
+		v->origin = moved_path(v, gn_inputs_fact(&v->then, "origin"));
 	gn_inputs_find(&v->now, "archive")->data = v->archive;
 	return 0;
 }
@@ -179,6 +194,7 @@ int gn_view_open(const char *result, struct gn_view *v, struct gn_err *err)
 		root = TEXT(v, "%s/../" GN_ARCHIVE_ROOT, result);
 	v->archive = access(root, F_OK) ? gn_inputs_fact(&v->then, "archive") : root;
 	v->present = v->project = gn_inputs_fact(&v->then, "project");
+	v->origin = "";
 	if (r == -ENOENT && !*v->archive)
 		return 0;
 	if (r || !gn_inputs_find(&v->then, "archive"))

@@ -75,9 +75,10 @@ static void print_stack(const char *dir, const char *name, FILE *f)
 
 	if (!gn_ends_with(name, ".stack") || read(fd, text, sizeof(text) - 1) <= 0)
 		return;
-	*strrchr(path, '.') = '\0';
-	fprintf(f, "\n%s has crashed, and has left %s.core:\n", GN_PRINTABLE(strsep(&rest, "\n"), TEXT_MAX),
-		GN_PRINTABLE(path, TEXT_MAX));
+	strcpy(strrchr(path, '.'), ".core");
+	fprintf(f, "\n%s has crashed, and %s %s:\n", GN_PRINTABLE(strsep(&rest, "\n"), TEXT_MAX),
+		access(path, F_OK) ? "a replay leaves" : "has left",
+		access(path, F_OK) ? "its core file" : GN_PRINTABLE(path, TEXT_MAX));
 	for (const char *line; (line = strsep(&rest, "\n")) && *line;)
 		fprintf(f, "  %s\n", GN_PRINTABLE(line + strspn(line, " "), TEXT_MAX));
 }

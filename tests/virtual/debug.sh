@@ -44,6 +44,14 @@ has "explain shows the stack" "$(gn explain segv)" "#0 +fail \(how=115 's'\) at 
 has "gdb reads the core file" "$(gdb -batch -ex 'print ticks' counter segv/cores/a.counter.*.core 2>&1)" '= 10$'
 check "an exit leaves no core file" test ! -e exit/cores
 replays "a run with a core file" segv
+gn pack segv >/dev/null && gn replay segv.tar.gz -q --no-report >/dev/null
+# rebuilt SED-SCRIPT: the first line of a replay of the archive, with an edited program.
+rebuilt() {
+	sed "$1" counter.c | gcc -g -pthread -xc -o segv.unpacked/project/counter -
+	gn replay segv.unpacked -q --no-report | sed -n 1p
+}
+has "the stack identifies a silent crash at another time" "$(rebuilt 's/ticks < 10/ticks < 7/; 1G')" 'the same failure'
+has "and tells another one at the same time from it" "$(rebuilt 's/^\tfail.*/*nowhere = 2;/')" POSSIBLY
 pair 'ulimit -c 0; ./counter segv' 5s >secret.yaml
 virtual secret secret.yaml
 check "a program can forbid its core file" test ! -e secret/cores

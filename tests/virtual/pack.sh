@@ -48,6 +48,11 @@ has "and is named" "$(changes "$said" | xargs)" '^the user .*from 0:0 to 65534:6
 
 cp -r a b
 has "a copy replays exactly" "$(again b/result)" '^replay: exact'
+sed -i 's/duration: 2s/duration: 3s/' b/app/t.yaml b/result/topology.yaml
+said=$(changes "$(again b/result)")
+has "an edit of the result's topology is a change" "$said" '^b/result/topology.yaml has other contents'
+has "one of the project's topology is not ignored silently" "$said" '^b/app/t.yaml, which a replay does not use'
+sed -i 's/duration: 3s/duration: 2s/' b/app/t.yaml b/result/topology.yaml
 touch b/app/conf.d/new
 has "a new name is a change" "$(changes "$(again b/result)")" 'b/app/conf.d, beginning with the new entry new$'
 echo two | tee b/app/optional b/etc/neighbor >b/app/copied
@@ -75,9 +80,9 @@ mv inputs alone
 
 # ---- archives ----
 
-mkdir a/result/cores && touch a/result/{README.md,cores/a}
+mkdir a/result/cores && touch a/result/{README.md,cores/a.core}
 has "pack lists the files" "$(gn pack a/result --with a/app/src -o bug.tar.gz)" "^  $work/a/app/data\$"
-same "what travels" "$(tar tf bug.tar.gz | grep -oE 'README.md|main.c|secret$|^cores|^replay' | xargs)" "README.md main.c"
+same "what travels" "$(tar tf bug.tar.gz | grep -oE 'README.md|main.c|secret$|core$|^replay' | xargs)" "README.md main.c"
 rm -r a b
 has "a result without its project names a remedy" "$(again alone)" 'run this command in a copy'
 as_user 0 true

@@ -25,7 +25,7 @@ retest "another crash is not the broken program's" 3 'not stored: .*another way'
 dice 160 >dice.sh
 retest "the first retest measures" 3 'stored this rate' crash
 has "and writes a bug report" "$(<crash/README.md)" '^ +[0-9.]+ s  a: the program terminated with status 1'
-replays "the measured result" crash
+has "the measured result replays exactly, without a change" "$(gn replay crash --capture -q | tail -n 1)" '^replay: exact'
 retest "the test is saved" 3 '^the broken program failed in 6 of' crash --runs 1 --save tests/dice.yaml
 gn pack crash -o ../bug.tar >/dev/null 2>&1
 dice 0 >fixed.sh
@@ -37,8 +37,14 @@ retest "so does a saved file" 0 '^retest: passed' tests/dice.yaml
 retest "a file with the original's paths says so" 3 'uses .*/project, which is outside' crash/topology.yaml --runs 1
 cd .. && rm -r project || exit 1
 retest "an archive fails" 3 '^the broken program failed in 6 of' bug.tar --runs 1
+has "and says that nothing was edited" "$out" '0 of the files that they read have changed'
 dice 0 >bug.unpacked/project/dice.sh
-retest "its corrected program passes" 0 '^retest: passed' bug.unpacked
+retest "its corrected program passes" 0 '^retest: passed' bug.unpacked --save unpacked.yaml
+has "a test that needs the archive says so" "$out" 'unpacked.yaml needs the unpacked archive'
+(cd copy && gn retest ../bug.unpacked --runs 1 --save tests/mine.yaml >/dev/null 2>&1)
+has "a test that is saved in a copy of the project uses that copy" "$(<copy/tests/mine.yaml)" 'folder: .?\.\.[^/]*$'
+retest "an absolute path in a variable is named" 1 "contains $work/project, so" bug.unpacked --runs 1 \
+	--set "nodes.a.environment={source: $work/project/data}"
 
 # ---- a crash after a pause of LIMIT ms ----
 cat >pause.yaml <<'EOF'
@@ -74,7 +80,11 @@ echo '{duration: 2s, network: {}, nodes: [{name: b},
 virtual boxed boxed.yaml
 retest "a container fails" 3 'failed in 6 of 6' boxed --save tests/boxed.yaml
 same "its saved test has no absolute path" "$(grep -c "$work" tests/boxed.yaml)" 0
+gn pack boxed >/dev/null
 echo 'sleep 9' >app/main.sh
 retest "its correction passes" 0 '^retest: passed' boxed
 retest "also in the saved test" 1 'needs 10 judged runs, not 1;' tests/boxed.yaml --runs 1
+retest "its archive keeps the old files" 3 'failed in 1 of 1' boxed.tar.gz --runs 1
+retest "unless --set names others" 1 'failed in 0 of 1 [a-z ]*$' boxed.tar.gz --runs 1 \
+	--set 'nodes.a.volumes=["./app:/app:ro"]'
 finish

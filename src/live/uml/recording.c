@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Completes the inputs that the guest kernel has listed with what only the host knows. */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "live/node/user.h"
@@ -76,21 +77,41 @@ static char *project_of(const struct gn_topology *t, const char *result)
 	return best || !file ? gn_strdup(best ?: "") : gn_strndup(file, (size_t)(strrchr(file, '/') - file));
 }
 
+/* Return the hash of the topology as text, without the keys that a retest and a replay add. */
+static char *hash_topology(const struct gn_topology *t)
+{
+	GN_CLEANUP(gn_free_p) char *text = gn_strdup(gn_topology_resolved(t));
+	uint64_t hash = GN_HASH_START;
+	bool counts = true;
+
+	for (char *rest = text, *line, key[16]; (line = strsep(&rest, "\n"));) {
+		if (sscanf(line, "%15[a-z_]", key) == 1)
+			counts = !gn_has_word("retest capture", key);
+		if (counts)
+			hash = gn_hash_bytes(hash, line, strlen(line));
+	}
+	return gn_format("%016" PRIx64, hash);
+}
+
 static void add_facts(struct gn_inputs *list, const struct gn_topology *t, const struct gn_inputs *given,
 		      const char *result)
 {
 	const struct gn_program_user u = gn_invoking_user();
 	GN_CLEANUP(gn_free_p) char *self = realpath("/proc/self/exe", NULL), *project = project_of(t, result);
-	GN_CLEANUP(gn_free_p) char *user = gn_format("%u:%u", u.uid, u.gid);
+	GN_CLEANUP(gn_free_p) char *user = gn_format("%u:%u", u.uid, u.gid), *hash = hash_topology(t);
+	const struct gn_sha256 origin = gn_input_digest(gn_topology_origin(t));
 	const char *const facts[][2] = { { "user", user },
 					 { "gossipnet", self },
 					 { "project", project },
 					 { "result", result },
+					 { "origin", gn_topology_origin(t) },
+					 { "origin_digest", origin.text },
 					 { "archive" } };
 	char text[1024] = "", model[128] = "", system[128] = "";
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(facts); i++)
 		gn_inputs_set_fact(list, facts[i][0], given ? gn_inputs_fact(given, facts[i][0]) : facts[i][1] ?: "");
+	gn_inputs_set_fact(list, "topology", hash);
 	gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/cpuinfo");
 	sscanf(strstr(text, "model name") ?: "", "model name : %127[^\n]", model);
 	gn_inputs_set_fact(list, "processor", model);

@@ -228,6 +228,7 @@ struct gn_topology *gn_topology_free(struct gn_topology *t)
 	free(p->peers);
 	free(p->events);
 	free(p->actions);
+	free(p->origin);
 	free(p->files);
 	free(p->resolved);
 	gn_names_done(&p->names);
@@ -276,6 +277,7 @@ static int plan_tree(struct gn_planning *p, struct gn_yaml_reader *r, const stru
 		gn_arena_done(&scratch);
 		return 0;
 	}
+	p->origin = realpath(o->file, NULL);
 	gn_name_of_file(o->file, name);
 	if (!gn_yaml_get(p->tree, "name")) {
 		struct gn_yaml *y = gn_yaml_scalar(r, "name", o->name ? o->name : name, p->tree->loc);

@@ -42,6 +42,9 @@ const char *gn_topology_resolved(const struct gn_topology *t);
 /* Hash the topology's self-contained YAML document, ignoring the seed. */
 uint64_t gn_topology_hash(const struct gn_topology *t);
 
+/* Return the absolute path of the file that @t was loaded from, or "". */
+const char *gn_topology_origin(const struct gn_topology *t);
+
 /* Return the absolute path of the i-th external file that the topology references, or NULL past the last
  * one. */
 const char *gn_topology_file(const struct gn_topology *t, size_t i);

@@ -130,6 +130,11 @@ uint64_t gn_topology_hash(const struct gn_topology *t)
 	gn_out_of_memory();
 }
 
+const char *gn_topology_origin(const struct gn_topology *t)
+{
+	return ((const struct gn_planning *)t)->origin ?: "";
+}
+
 const char *gn_topology_file(const struct gn_topology *t, size_t i)
 {
 	const struct gn_planning *p = (const struct gn_planning *)t;

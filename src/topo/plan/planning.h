@@ -36,6 +36,7 @@ struct gn_planning {
 	struct gn_arena arena; /* holds names, labels and the YAML tree */
 	struct gn_yaml *tree;
 	char *resolved;	    /* cached result of gn_topology_resolved() */
+	char *origin;	    /* see gn_topology_origin() */
 	const char **files; /* referenced files, see gn_topology_file() */
 	size_t n_files, cap_files;
 	const struct gn_delay_table *tables;
