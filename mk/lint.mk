@@ -3,7 +3,7 @@
 
 # The layers of src/, from the bottom up. A file may use its own layer and those before it. A subdirectory
 # that is not listed belongs to the layer of its parent.
-LAYERS := util proto plugin config workload link topo import history store metrics image report sim \
+LAYERS := util proto plugin config workload link topo import history store metrics judge image report sim \
 	live/netlink live/shaper live/net live/node live/channel live/uml live/control live replay ui study hunt \
 	remote/job remote/amqp remote/queue remote/machine remote/batch remote/agent remote/proxy cmd
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "hunt/watch.h"
-#include "live/checks/bounds.h"
+#include "judge/judge.h"
 #include "live/phases/emulation.h"
 #include "metrics/derive.h"
 #include "store/gaps.h"
@@ -93,31 +93,28 @@ static const char failed_command[] =
 	"  replace(text, char(10), ' '), reason)"
 	" FROM command AS c WHERE outcome <> 'passed' ORDER BY id, ran DESC";
 
-static const char failed_grade[] =
-	"SELECT outcome IS 'failed', ifnull(reason, 'the run ended before this check')"
-	" FROM (SELECT ?1 AS id) LEFT JOIN grade USING (id) WHERE passed IS NOT 1";
-
 struct evidence {
 	const struct gn_subject *s;
 	const struct gn_topology *t;
 	sqlite3 *db;
+	struct gn_recorded_gaps gaps;
 	enum gn_failure failure;
 	struct gn_err reason; /* of @failure */
 	bool is_complete;     /* the run lasted for its whole duration */
 };
 
 /* Run a query that returns no row if a property held, and otherwise whether it is broken and why. */
-static int ask(sqlite3 *db, const char *sql, struct gn_row args, enum gn_check_outcome *ret,
-	       struct gn_err *why, struct gn_err *err)
+static int ask(sqlite3 *db, const char *sql, struct gn_judgment *ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-	const int r = gn_db_select(db, sql, args, &q, err), step = r ? 0 : sqlite3_step(q);
+	int r = 0;
 
-	*ret = GN_CHECK_PASSED;
-	if (step != SQLITE_ROW)
-		return r ? r : gn_run_end(db, step, err);
-	*ret = sqlite3_column_int(q, 0) ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED;
-	return gn_fail(why, 0, "%s", sqlite3_column_bytes(q, 1) ? gn_db_text(q, 1) : "");
+	*ret = (struct gn_judgment){ GN_CHECK_PASSED, "" };
+	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err) {
+		ret->outcome = sqlite3_column_int(q, 0) ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED;
+		snprintf(ret->why, sizeof(ret->why), "%s", gn_db_string(q, 1));
+		break;
+	}
+	return r;
 }
 
 /* Return whether @property can fail only through wrong data, which load does not cause. A read-back proves
@@ -135,29 +132,36 @@ static int judge_property(const struct evidence *e, uint32_t property, struct gn
 {
 	const uint32_t i = property - e->s->first_check;
 	const bool crashed = e->failure == GN_FAILURE_CRASH && (e->s->crash != GN_NONE || !e->is_complete);
-	enum gn_check_outcome result;
-	struct gn_err why = { "" };
-	int r;
+	struct gn_judgment j;
+	const int r = property == e->s->command
+			      ? ask(e->db, failed_command, &j, err)
+			      : gn_judge_check(e->t, &e->t->checks[i], e->db, GN_AS_EXECUTED, &j, err);
 
-	if (property == e->s->command)
-		r = ask(e->db, failed_command, GN_NO_ARGS, &result, &why, err);
-	else if (gn_check_is_bound(&e->t->checks[i]))
-		r = gn_check_judge_record(e->t, &e->t->checks[i], e->db, &result, &why, err);
-	else
-		r = ask(e->db, failed_grade, GN_ROW(gn_id(i)), &result, &why, err);
 	if (r < 0)
 		return r;
-	if (crashed && (result == GN_CHECK_PASSED || !is_proof(e, property)))
+	if (crashed && (j.outcome == GN_CHECK_PASSED || !is_proof(e, property)))
 		gn_trial_judge(ret, property, GN_CHECK_UNJUDGED, "a program crashed");
 	else
-		gn_trial_judge(ret, property, result, why.text);
+		gn_trial_judge(ret, property, j.outcome, j.why);
 	return 0;
+}
+
+/* Return the mask of the drawn faults that did not happen, or met nothing to act on. */
+static uint32_t futile_faults(const struct evidence *e)
+{
+	uint32_t mask = 0;
+
+	for (size_t i = 0; i < e->gaps.n; i++) {
+		const uint64_t drawn = (uint64_t)e->gaps.all[i].entry - e->s->n_entries - 1;
+
+		if (drawn < 32 && e->gaps.all[i].kind <= GN_GAP_LAST_FUTILE)
+			mask |= UINT32_C(1) << drawn;
+	}
+	return mask;
 }
 
 static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 {
-	static const char futile[] = "SELECT sum(DISTINCT 1 << (entry - ?1 - 1)) FROM gap WHERE entry > ?1"
-				     " AND (kind IN ('missed fault', 'masked fault') OR kind GLOB 'idle *')";
 	static const char deposing[] =
 		"SELECT sum(DISTINCT 1 << (entry - ?1 - 1)) FROM choice AS c, fault AS f, state AS s"
 		" JOIN state_source USING (node, name) WHERE entry > ?1 AND failure IS NULL AND value = leader"
@@ -170,7 +174,7 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 	char digest[32];
 
 	gn_run_meta(e->db, "system_calls_digest", digest, sizeof(digest));
-	return (struct gn_trial_notes){ .futile = (uint32_t)gn_db_number(e->db, futile, own_entries),
+	return (struct gn_trial_notes){ .futile = futile_faults(e),
 					.deposing = (uint32_t)gn_db_number(e->db, deposing, own_entries),
 					.digest = strtoull(digest, NULL, 10),
 					.is_invalid = !is_valid,
@@ -181,11 +185,12 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 /* A run of a retest that has broken nothing is no evidence unless it went as the finding says. */
 static int require_all_faults(const struct evidence *e, struct gn_trial_outcome *ret)
 {
-	GN_EACH_OPTIONAL_ROW (q, e->db,
-			      "SELECT " GN_GAP_TEXT_SQL
-			      " FROM gap WHERE hides = 'all' OR (entry AND hides NOT NULL)",
-			      GN_NO_ARGS)
-		return gn_trial_discard(ret, GN_TRIAL_INVALID, gn_db_string(q, 0));
+	for (size_t i = 0; i < e->gaps.n; i++) {
+		const struct gn_recorded_gap *gap = &e->gaps.all[i];
+
+		if (gap->hides == GN_SCOPE_ALL || (gap->entry && gap->hides))
+			return gn_trial_discard(ret, GN_TRIAL_INVALID, gap->text);
+	}
 	return e->failure == GN_FAILURE_SCHEDULE ? gn_trial_discard(ret, GN_TRIAL_INVALID, e->reason.text)
 						 : 0;
 }
@@ -193,20 +198,16 @@ static int require_all_faults(const struct evidence *e, struct gn_trial_outcome 
 /* Of an invalid run, only crashes and wrong data count. */
 static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *ret, struct gn_err *err)
 {
-	enum gn_check_outcome fidelity = GN_CHECK_FAILED;
-	struct gn_err why = e->reason;
-	int r = e->failure == GN_FAILURE_SUPPORT
-			? 0
-			: ask(e->db, invalid_measure, GN_NO_ARGS, &fidelity, &why, err);
-	const bool is_valid = fidelity == GN_CHECK_PASSED;
+	struct gn_judgment fidelity;
+	int r = ask(e->db, invalid_measure, &fidelity, err);
+	const bool is_valid = fidelity.outcome == GN_CHECK_PASSED && e->failure != GN_FAILURE_SUPPORT;
+	const struct gn_err cause = e->reason;
 	const bool crashed = e->failure == GN_FAILURE_CRASH ||
 			     gn_run_meta(e->db, "restarted_crash", e->reason.text, sizeof(e->reason.text));
 
-	GN_EACH_OPTIONAL_ROW (q, e->db, "SELECT " GN_GAP_TEXT_SQL " FROM gap WHERE remedy = ? LIMIT 1",
-			      GN_ROW(gn_text(GN_USE_REAL_DISK)))
-		snprintf(ret->reasons, sizeof(ret->reasons), "%d %s\n", GN_PROPERTIES_MAX,
-			 gn_db_string(q, 0));
 	ret->notes = take_notes(e, is_valid);
+	for (size_t i = 0; i < e->gaps.n; i++)
+		ret->notes.has_disk_gap |= gn_gap_needs_real_disk(e->gaps.all[i].kind);
 	gn_trial_judge(ret, e->s->crash, crashed ? GN_CHECK_FAILED : GN_CHECK_PASSED, e->reason.text);
 	r = r ? r : gn_run_derive_missing(e->db, err);
 	for (uint32_t p = e->s->crash != GN_NONE; !r && p < e->s->n_properties; p++)
@@ -214,7 +215,10 @@ static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *r
 			r = judge_property(e, p, ret, err);
 	if (!r && !is_valid) {
 		ret->held = 0;
-		return ret->broken ? 0 : gn_trial_discard(ret, GN_TRIAL_INVALID, why.text);
+		return ret->broken ? 0
+				   : gn_trial_discard(ret, GN_TRIAL_INVALID,
+						      e->failure == GN_FAILURE_SUPPORT ? cause.text
+										       : fidelity.why);
 	}
 	if (!r && e->s->options.retest && !ret->broken)
 		return require_all_faults(e, ret);
@@ -236,6 +240,10 @@ int gn_watch_judge(sqlite3 *db, const struct gn_watch *w, struct gn_trial_outcom
 		ret->extended = GN_MIN((ended / GN_SEC + 1) * GN_SEC, e->t->duration) - w->duration;
 	if (e->failure == GN_FAILURE_DISK || e->failure == GN_FAILURE_MEMORY)
 		return gn_fail(err, -ENOSPC, "%s", e->reason.text);
-	return e->failure == GN_FAILURE_ERROR ? gn_trial_discard(ret, GN_TRIAL_REFUSED, e->reason.text)
-					      : judge(e, w->dir, ret, err);
+	if (e->failure == GN_FAILURE_ERROR)
+		return gn_trial_discard(ret, GN_TRIAL_REFUSED, e->reason.text);
+	const int r = gn_recorded_gaps_read(db, &e->gaps, err) ?: judge(e, w->dir, ret, err);
+
+	gn_recorded_gaps_done(&e->gaps);
+	return r;
 }

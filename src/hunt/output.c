@@ -6,10 +6,10 @@
 #include <math.h>
 #include <string.h>
 
+#include "judge/judgment.h"
 #include "live/environment/virtual_time.h"
 #include "live/uml/virtual_kernel.h"
 #include "report/format.h"
-#include "store/judgment.h"
 #include "topo/hunt.h"
 #include "util/log.h"
 #include "util/printable.h"

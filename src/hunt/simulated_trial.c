@@ -107,13 +107,13 @@ static int simulate(struct simulated_trial *j)
 		return r;
 	gn_trial_judge(&j->outcome, j->s->crash, GN_CHECK_PASSED, "");
 	for (uint32_t i = 0; i < t->n_checks; i++) {
-		struct gn_err why = { "" };
-		const enum gn_check_outcome judged = gn_sim_judge(t, &result, &t->checks[i], &why);
+		const struct gn_judgment judged =
+			gn_judge_simulated(t, &t->checks[i], &result.evidence, GN_AS_EXECUTED);
 
-		gn_trial_judge(&j->outcome, j->s->first_check + i, judged, why.text);
+		gn_trial_judge(&j->outcome, j->s->first_check + i, judged.outcome, judged.why);
 	}
-	if (j->s->options.retest && !j->outcome.broken && *result.missed.text)
-		return gn_trial_discard(&j->outcome, GN_TRIAL_INVALID, result.missed.text);
+	if (j->s->options.retest && !j->outcome.broken && result.evidence.missed.exists)
+		return gn_trial_discard(&j->outcome, GN_TRIAL_INVALID, result.evidence.missed.text);
 	if (j->s->metric)
 		metric_of_simulation(j->s, t, &result, &j->outcome);
 	return 0;

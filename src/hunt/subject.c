@@ -8,11 +8,11 @@
 
 #include "config/units.h"
 #include "hunt/variation.h"
+#include "judge/judge.h"
 #include "live/environment/environment.h"
 #include "live/node/container/container.h"
 #include "live/roles/start.h"
 #include "live/uml/virtual_kernel.h"
-#include "metrics/evidence.h"
 #include "topo/client.h"
 #include "topo/hunt.h"
 #include "topo/load/inputs.h"

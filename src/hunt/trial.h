@@ -20,8 +20,9 @@ struct gn_trial_notes {
 	uint32_t futile;     /* the faults that did not happen, or met nothing to act on */
 	uint32_t deposing;   /* the faults on a role during which another node became a leader */
 	bool is_invalid;
-	bool is_strained; /* the run was invalid, or short of CPU time */
-	uint64_t digest;  /* of the system calls of a run in virtual time */
+	bool is_strained;  /* the run was invalid, or short of CPU time */
+	uint64_t digest;   /* of the system calls of a run in virtual time */
+	bool has_disk_gap; /* a real disk would close one of its gaps */
 };
 
 struct gn_trial_outcome {
@@ -32,7 +33,7 @@ struct gn_trial_outcome {
 	gn_dur extended;       /* the part of the trial's extension that the run has used */
 	struct gn_trial_notes notes;
 	/* One line "INDEX reason" for each property that is broken or could not be judged, as far as they
-	 * fit. The index GN_PROPERTIES_MAX has a gap of a modeled disk. For an invalid or refused trial, or a
+	 * fit. For an invalid or refused trial, or a
 	 * probe that ended early, the cause instead. Contains untrusted text. */
 	char reasons[1024];
 };

@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "live/checks/bounds.h"
+#include "judge/judge.h"
 #include "live/roles/start.h"
 #include "metrics/derive.h"
 #include "study/outcome.h"
@@ -99,15 +99,17 @@ static bool judge_so_far(struct gn_watch *w)
 	for (uint32_t i = 0; !r && w->broken == GN_NONE && i < t->n_checks; i++) {
 		const uint32_t property = w->subject->first_check + i;
 		const bool is_decisive = w->decisive >> property & 1;
-		enum gn_check_outcome outcome = GN_CHECK_PASSED;
+		struct gn_judgment j = { GN_CHECK_PASSED, "" };
 
 		if (t->checks[i].eventual == GN_EVENTUALLY_READY) /* run.db has no record of it yet */
 			has_recovered &= w->control->is_ready;
 		else if (is_decisive || t->checks[i].kind->claim == GN_CLAIM_EVENTUALLY)
-			r = gn_check_judge_record(t, &t->checks[i], db, &outcome, &w->reason, &ignored);
-		if (!r && is_decisive && outcome == GN_CHECK_FAILED)
+			r = gn_judge_check(t, &t->checks[i], db, GN_AS_EXECUTED, &j, &ignored);
+		if (!r && is_decisive && j.outcome == GN_CHECK_FAILED) {
 			w->broken = property;
-		has_recovered &= is_decisive || outcome == GN_CHECK_PASSED;
+			gn_fail(&w->reason, 0, "%s", j.why);
+		}
+		has_recovered &= is_decisive || j.outcome == GN_CHECK_PASSED;
 	}
 	return !r && has_recovered;
 }

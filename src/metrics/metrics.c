@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "metrics/elections.h"
-#include "metrics/evidence.h"
 #include "store/actions.h"
 #include "store/service/requests.h"
 #include "util/printable.h"
@@ -157,26 +156,26 @@ const struct gn_metric gn_metrics[GN_METRICS] = {
 	METRIC(MEAN_T100, "mean_t100_ns", "mean T100", NS, HORIZON, GATE, "t100", SPREAD),
 
 	METRIC(OUTAGE, "outage_ns", "longest outage", NS, SERVICE, ALL, "outage", AVAILABILITY, .sql = outage,
-	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT, .bound = gn_bound_outage),
+	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT),
 	METRIC(DOWNTIME, "downtime_ns", "downtime", NS, SERVICE, ALL, "downtime", AVAILABILITY, .sql = downtime,
-	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT, .bound = gn_bound_downtime),
+	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT),
 	METRIC(ERROR_RATE, "error_rate", "error rate", FRACTION, SERVICE, ALL, "errors", REQUESTS, .sql = error_rate,
-	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT, .bound = gn_bound_error_rate),
+	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT),
 	METRIC(P50, "latency_p50_ns", "latency p50", NS, SERVICE, ALL, "p50", REQUESTS, .sql = p50,
 	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT),
 	METRIC(P99, "latency_p99_ns", "latency p99", NS, SERVICE, ALL, "p99", REQUESTS, .sql = p99,
-	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT, .bound = gn_bound_latency),
+	       .expected_if = "has_clients", .needs = GN_WITH_CLIENT),
 	METRIC(AGREEMENT, "agreement_ns", "all agree after", NS, SERVICE, ALL, "agreement", AVAILABILITY, .sql = agreement,
-	       .expected_if = "has_agreement", .needs = GN_WITH_STATE, .bound = gn_bound_agreement,
+	       .expected_if = "has_agreement", .needs = GN_WITH_STATE,
 	       .absent = "no fault happened to nodes that had a state"),
 	METRIC(LOST_WRITES, "lost_writes", "lost writes", COUNT, SERVICE, ALL, "lost", AVAILABILITY, .sql = lost_writes,
-	       .expected_if = "has_verify", .needs = GN_WITH_VERIFY, .bound = gn_bound_lost_writes, .intolerable = true,
+	       .expected_if = "has_verify", .needs = GN_WITH_VERIFY, .intolerable = true,
 	       .grave = true),
 	METRIC(NEEDLESS_ELECTIONS, "needless_elections", "needless elections", COUNT, SERVICE, ALL & ~HUNT, "elections",
-	       AVAILABILITY, .measure = gn_needless_elections, .bound = gn_bound_elections, .expected_if = "has_leader",
+	       AVAILABILITY, .measure = gn_needless_elections, .expected_if = "has_leader",
 	       .absent = "no state was a role with a single leader"),
 	METRIC(SPLIT_BRAIN, "split_brain_ns", "longest split brain", NS, SERVICE, HUNT, "split-brain", AVAILABILITY,
-	       .sql = split_brain, .bound = gn_bound_split_brain, .needs = GN_WITH_STATE, .absent = "no state was a role"),
+	       .sql = split_brain, .needs = GN_WITH_STATE, .absent = "no state was a role"),
 
 	GN_ANOMALIES(ANOMALY, GN_NO_ROW)
 	METRIC(STALENESS, "staleness_ns", "staleness", NS, SERVICE, ALL, "staleness", READS, .sql = staleness,

@@ -47,17 +47,6 @@ enum gn_metric_group {
 	GN_METRIC_GROUPS
 };
 
-/* The best and the worst value that a metric can have had, by the records alone. */
-struct gn_bounds {
-	double best, worst;
-	char why[400]; /* what allows the worst value, and what would lower it */
-};
-
-struct gn_check;
-
-/* Widen @b, which has the measured value, by what the clients or states of the check @c can have missed. */
-typedef int gn_bound_function(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err);
-
 struct gn_metric {
 	const char *key;   /* in study.db, and in the table `claim` */
 	const char *title; /* for people */
@@ -84,8 +73,7 @@ struct gn_metric {
 	const char *sql;
 	int (*measure)(sqlite3 *db, const char *name, struct gn_measurement *ret, struct gn_err *err);
 	bool of_history; /* a client's name selects its whole history; without evidence, there is no value */
-	gn_bound_function *bound; /* NULL if the measurement has the bounds */
-	const char *absent;	  /* why a run has no value, unless its clients recorded nothing */
+	const char *absent; /* why a run has no value, unless its clients recorded nothing */
 };
 
 extern const struct gn_metric gn_metrics[GN_METRICS];

@@ -3,8 +3,8 @@
  * are equal if their tables are, including the kernel's digest of all system calls. */
 #pragma once
 
-#include "replay/original.h"
 #include "replay/failure.h"
+#include "replay/original.h"
 
 /**
  * gn_replay() - execute original->run, and say on @out whether the original's @failure has recurred, whether

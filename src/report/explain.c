@@ -7,8 +7,8 @@
 
 #include "metrics/derive.h"
 #include "report/format.h"
-#include "util/save.h"
 #include "store/directory.h"
+#include "util/save.h"
 
 enum { PROSE_COLUMNS = 110, ENTRY_COLUMNS = 130, NAME_COLUMNS = 24, TEXT_MAX = 2000 };
 

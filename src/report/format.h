@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Formats values for display: durations, sizes, rates and other numbers, and text, which is made printable
+/* Formats values for display: sizes, rates and other numbers, and text, which is made printable
  * and cut or wrapped to a width. */
 #pragma once
 
@@ -8,15 +8,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-enum { GN_NUMBER_MAX = 32 }; /* buffer size for any formatted number */
-
-/* Format a duration, such as "85.3 us", "612.3 ms", "1.234 s" or "9.042 d". INT64_MAX (never) becomes "-".
- * Return:
- * @out. */
-const char *gn_duration(char out[GN_NUMBER_MAX], int64_t ns);
-
-/* Format a duration without trailing zeros, such as "10 ms" or "1.5 s". Return: @out. */
-const char *gn_duration_short(char out[GN_NUMBER_MAX], int64_t ns);
+#include "util/duration.h"
 
 /* Format a size with SI prefixes, such as "999 B", "12.3 kB" or "4.56 MB". Return: @out. */
 const char *gn_bytes(char out[GN_NUMBER_MAX], double bytes);

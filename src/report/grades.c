@@ -4,8 +4,9 @@
 #include <math.h>
 #include <string.h>
 
+#include "judge/judgment.h"
 #include "report/format.h"
-#include "store/judgment.h"
+#include "store/actions.h"
 #include "util/printable.h"
 
 enum { POINTS_COLUMNS = 13, SHORT_REASON = 60 };
@@ -13,6 +14,7 @@ enum { POINTS_COLUMNS = 13, SHORT_REASON = 60 };
 struct gn_grade_line {
 	char *title, *reason, *hint; /* @reason is NULL if the check passed */
 	double possible;
+	enum gn_check_outcome outcome;
 };
 
 /* Round to millionths, so that 0.1 + 0.2 is 0.3. */
@@ -28,7 +30,7 @@ static double points_of(const struct gn_grade_line *l)
 
 static const char *outcome_of(const struct gn_grade_line *l)
 {
-	return gn_check_outcome_name(gn_judgment_outcome(l->reason));
+	return gn_check_outcome_name(l->outcome);
 }
 
 static int outcome_columns(const struct gn_grades *g)
@@ -36,13 +38,15 @@ static int outcome_columns(const struct gn_grades *g)
 	return (int)strlen(g->unjudged ? "unjudged" : "outcome");
 }
 
-static void add(struct gn_grades *g, const char *title, double possible, const char *reason, const char *hint)
+static void add(struct gn_grades *g, const char *title, double possible, enum gn_check_outcome outcome,
+		const char *reason, const char *hint)
 {
 	struct gn_grade_line *l = GN_APPEND(g->lines, g->n, g->cap);
 
-	*l = (struct gn_grade_line){ gn_strdup(title), gn_strdup(reason), gn_strdup(hint), possible };
+	*l = (struct gn_grade_line){ gn_strdup(title), gn_strdup(reason), gn_strdup(hint), possible,
+				     outcome };
 	g->passed += !reason;
-	g->unjudged += gn_judgment_outcome(reason) == GN_CHECK_UNJUDGED;
+	g->unjudged += outcome == GN_CHECK_UNJUDGED;
 	g->points = sum(g->points, points_of(l));
 	g->possible = sum(g->possible, possible);
 	g->has_points |= possible != 1;
@@ -52,8 +56,11 @@ int gn_grades_read(sqlite3 *db, struct gn_grades *ret, struct gn_err *err)
 {
 	int r = 0;
 
-	GN_EACH_ROW (q, db, "SELECT title, possible, reason, hint FROM grade ORDER BY id", GN_NO_ARGS, r, err)
-		add(ret, gn_db_text(q, 0), sqlite3_column_double(q, 1), gn_db_text(q, 2), gn_db_text(q, 3));
+	GN_EACH_ROW (q, db,
+		     "SELECT title, possible, reason, hint, outcome FROM " GN_GRADES_SQL " ORDER BY id",
+		     GN_NO_ARGS, r, err)
+		add(ret, gn_db_text(q, 0), sqlite3_column_double(q, 1),
+		    gn_check_outcome_named(gn_db_string(q, 4)), gn_db_text(q, 2), gn_db_text(q, 3));
 	return r;
 }
 
@@ -68,7 +75,7 @@ int gn_grades_read_directory(const char *directory, struct gn_grades *ret, struc
 void gn_grades_fail_all(const struct gn_topology *t, const char *reason, struct gn_grades *ret)
 {
 	for (uint32_t i = 0; i < t->n_checks; i++)
-		add(ret, t->checks[i].title, t->checks[i].points, reason, t->checks[i].hint);
+		add(ret, t->checks[i].title, t->checks[i].points, GN_CHECK_FAILED, reason, t->checks[i].hint);
 }
 
 void gn_grades_done(struct gn_grades *g)
@@ -113,8 +120,7 @@ static bool is_repeated(const struct gn_grades *g, const struct gn_grade_line *l
 {
 	const char *cause = l->reason ? strstr(l->reason, ": ") : NULL;
 
-	if (!above || !cause || gn_judgment_outcome(l->reason) != GN_CHECK_UNJUDGED ||
-	    strlen(cause) < SHORT_REASON)
+	if (!above || !cause || l->outcome != GN_CHECK_UNJUDGED || strlen(cause) < SHORT_REASON)
 		return false;
 	for (const struct gn_grade_line *earlier = g->lines; earlier < l; earlier++)
 		if (earlier->reason && !strcmp(earlier->reason, l->reason))
@@ -183,7 +189,7 @@ void gn_grades_add_cases(const struct gn_grades *g, struct gn_junit *suite)
 	for (size_t i = 0; i < g->n; i++) {
 		const struct gn_grade_line *l = &g->lines[i];
 
-		gn_junit_add(suite, l->title, l->reason,
-			     gn_judgment_outcome(l->reason) == GN_CHECK_UNJUDGED ? l->reason : NULL, l->hint);
+		gn_junit_add(suite, l->title, l->reason, l->outcome == GN_CHECK_UNJUDGED ? l->reason : NULL,
+			     l->hint);
 	}
 }

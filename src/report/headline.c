@@ -20,11 +20,10 @@ enum facts {
 	FACTS_OTHERS, /* the remaining results of a service */
 };
 
-#define OF_CHECK "The check \""
-
 /*
  * Each query selects one sentence, or no row if it has nothing to say. ?1 is " so far" during the run, and
- * empty afterwards. The worst facts come first. SQLite takes the bare columns from the row with the maximum.
+ * empty afterwards. A second column is a shorter form for the summary. The worst facts come first. SQLite
+ * takes the bare columns from the row with the maximum.
  */
 static const char *const alarms[] = {
 	"SELECT printf('%,d of %,d acknowledged writes were lost', sum(lost), sum(acknowledged))"
@@ -60,9 +59,9 @@ static const char *const alarms[] = {
 	" || iif(?1 = '', 'the end of the run.', 'now.') FROM agreement"
 	" JOIN fault ON id = fault WHERE outcome = 'never' ORDER BY t_ns LIMIT 1",
 
-	"SELECT '" OF_CHECK
-	"' || title || '\" ' || iif(reason LIKE 'cannot be judged%', '', 'failed: ') || reason"
-	" || '.' FROM grade WHERE reason NOT NULL ORDER BY reason LIKE 'cannot be judged%', id LIMIT 1",
+	"SELECT printf('The check \"%s\" %s%s.', title, iif(outcome = 'failed', 'failed: ', ''), reason),"
+	" printf('The check \"%s\" %s.', title, iif(outcome = 'failed', 'failed', 'cannot be judged'))"
+	" FROM " GN_GRADES_SQL " WHERE outcome <> 'passed' ORDER BY outcome <> 'failed', id LIMIT 1",
 
 	"SELECT 'The command \"' || text || '\" did not pass.' FROM command WHERE outcome <> 'passed'"
 	" AND EXISTS (SELECT 1 FROM client UNION ALL SELECT 1 FROM state) ORDER BY id LIMIT 1",
@@ -124,7 +123,8 @@ static void sql_duration(sqlite3_context *context, int n GN_UNUSED, sqlite3_valu
 /* Call @visit for each sentence, which contains untrusted text. The derived tables must exist. @live: the run
  * is in progress. Return: the number of sentences, or -Exxx. */
 static int visit_facts(sqlite3 *db, enum facts which, bool live,
-		       void (*visit)(void *context, const char *text), void *context, struct gn_err *err)
+		       void (*visit)(void *context, const char *text, const char *brief), void *context,
+		       struct gn_err *err)
 {
 	static const struct {
 		const char *const *sql;
@@ -139,7 +139,8 @@ static int visit_facts(sqlite3 *db, enum facts which, bool live,
 	for (size_t i = 0; i < lists[which].n; i++) {
 		GN_EACH_ROW (q, db, lists[which].sql[i], GN_ROW(gn_text(live ? " so far" : "")), r, err) {
 			if (!gn_db_is_null(q, 0)) {
-				visit(context, gn_db_text(q, 0));
+				visit(context, gn_db_text(q, 0),
+				      gn_db_string(q, sqlite3_column_count(q) - 1));
 				n++;
 			}
 			break;
@@ -148,22 +149,12 @@ static int visit_facts(sqlite3 *db, enum facts which, bool live,
 	return r ? r : n;
 }
 
-/* The table of the checks has their reasons. */
-static void keep_first(void *context, const char *text)
+static void keep_first(void *context, const char *text GN_UNUSED, const char *brief)
 {
-	static const char *const outcomes[] = { "\" failed: ", "\" cannot be judged: " };
 	char **first = context;
 
-	for (size_t i = 0;
-	     i < GN_ARRAY_LEN(outcomes) && !*first && !strncmp(text, OF_CHECK, strlen(OF_CHECK)); i++) {
-		const char *outcome = strstr(text, outcomes[i]);
-
-		if (outcome)
-			*first = gn_format("%.*s.",
-					   (int)(outcome - text + strlen(outcomes[i]) - strlen(": ")), text);
-	}
 	if (!*first)
-		*first = gn_strdup(text);
+		*first = gn_strdup(brief);
 }
 
 int gn_worst_fact_print(sqlite3 *db, FILE *f, struct gn_err *err)
@@ -189,7 +180,7 @@ static void add_sentence(struct gn_json *j, char *sentence)
 	free(sentence);
 }
 
-static void add_fact(void *j, const char *sentence)
+static void add_fact(void *j, const char *sentence, const char *brief GN_UNUSED)
 {
 	gn_json_text(j, NULL, sentence);
 }

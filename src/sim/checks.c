@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Judges and grades the checks at the end of a simulation, which can evaluate only `eventually`. */
+/* Hands the final state of a simulation to the judge, and stores the grades. */
+#include "judge/members.h"
 #include "sim/faults.h"
-#include "store/membership/final_state.h"
 
 static bool member_runs(const void *context, uint32_t member)
 {
@@ -26,42 +26,16 @@ int gn_sim_evaluate_checks(struct gn_simulation *s)
 
 	if (s->faults)
 		state.faults = gn_sim_faults_in_force(s, &state.last_fault);
-	int r = gn_judge_members(&state, s->o->store, s->result->judgments, s->err);
+	struct gn_simulated_evidence *evidence = &s->result->evidence;
+	const int r = gn_examine_members(&state, s->o->store, evidence->of, s->err);
 
+	evidence->is_complete = s->result->ending != GN_SIM_STOPPED;
 	for (uint32_t i = 0; !r && s->o->store && i < s->t->n_checks; i++) {
+		const struct gn_check *c = &s->t->checks[i];
+		const struct gn_judgment j = gn_judge_simulated(s->t, c, evidence, GN_AS_WRITTEN);
 		struct gn_value values[GN_CHECK_COLUMNS];
-		struct gn_err why;
 
-		gn_sim_grade(s->t, s->result, &s->t->checks[i], &why);
-		gn_store_row(s->o->store, GN_TABLE_GRADE, gn_check_row(s->t, i, why.text, values));
+		gn_store_row(s->o->store, GN_TABLE_GRADE, gn_check_row(c, i, &j, values));
 	}
 	return r;
-}
-
-enum gn_check_outcome gn_sim_judge(const struct gn_topology *t, const struct gn_sim_result *r,
-				   const struct gn_check *c, struct gn_err *why)
-{
-	if (c->failure_reason)
-		gn_fail(why, 0, "%s", c->failure_reason);
-	else if (r->ending == GN_SIM_STOPPED || c->kind->claim != GN_CLAIM_EVENTUALLY ||
-		 !gn_checks_eventually(t, c->eventual))
-		gn_fail(why, 0, "cannot be judged: the simulation did not evaluate this check");
-	else {
-		gn_fail(why, 0, "%s", r->judgments[c->eventual].why);
-		return r->judgments[c->eventual].outcome;
-	}
-	return GN_CHECK_UNJUDGED;
-}
-
-enum gn_check_outcome gn_sim_grade(const struct gn_topology *t, const struct gn_sim_result *r,
-				   const struct gn_check *c, struct gn_err *why)
-{
-	const enum gn_check_outcome outcome = gn_sim_judge(t, r, c, why);
-	struct gn_judgment j = { 0 };
-
-	if (outcome != GN_CHECK_PASSED || !*r->missed.text)
-		return outcome;
-	gn_judge(&j, GN_CHECK_UNJUDGED, "%s", r->missed.text);
-	gn_fail(why, 0, "%s", j.why);
-	return j.outcome;
 }

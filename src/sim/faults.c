@@ -3,12 +3,12 @@
 
 #include <string.h>
 
+#include "judge/no_effect.h"
 #include "sim/beliefs.h"
 #include "sim/schedule.h"
 #include "sim/streams.h"
 #include "store/fault_log.h"
 #include "store/membership/last_fault.h"
-#include "store/no_effect.h"
 
 /* LEAVING: told to leave while paused; the member leaves when it resumes. */
 enum state { RUNNING, PAUSED, LEAVING, GONE };
@@ -520,7 +520,7 @@ void gn_sim_faults_end(struct gn_simulation *s)
 		if (!e.action->chooses)
 			gn_no_effect_unreached(&f->futile, &e);
 	}
-	s->result->missed = f->futile.missed;
+	s->result->evidence.missed = f->futile.missed;
 }
 
 void gn_sim_faults_act(struct gn_simulation *s, uint32_t action)

@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "store/judgment.h"
+#include "judge/judge.h"
 #include "store/membership/beliefs.h"
 #include "store/messages.h"
 #include "topo/topology.h"
@@ -68,9 +68,8 @@ struct gn_sim_result {
 	uint64_t steps;
 	gn_time ended; /* simulated time */
 	enum gn_sim_ending { GN_SIM_DURATION, GN_SIM_INFORMED, GN_SIM_STOPPED } ending;
-	uint64_t wall_ns;			    /* wall-clock time of the simulation itself */
-	struct gn_judgment judgments[GN_EVENTUALS]; /* see gn_sim_judge() */
-	struct gn_err missed; /* describes the first scheduled fault that did not happen, or is empty */
+	uint64_t wall_ns; /* wall-clock time of the simulation itself */
+	struct gn_simulated_evidence evidence;
 };
 
 struct gn_sim_options {
@@ -96,16 +95,6 @@ unsigned gn_sim_cpu_count(void);
  */
 int gn_sim_run(const struct gn_sim_options *o, struct gn_sim_result *ret, struct gn_err *err);
 void gn_sim_result_done(struct gn_sim_result *r);
-
-/* Return the outcome of @c, one of the checks of @t, in the simulation of @t that gave the result @r. @why is
- * empty if the check passes. */
-enum gn_check_outcome gn_sim_judge(const struct gn_topology *t, const struct gn_sim_result *r,
-				   const struct gn_check *c, struct gn_err *why);
-
-/* Like gn_sim_judge(), but as in a live run, no check passes if a scheduled fault did not happen. A hunt has
- * its own rules for that. */
-enum gn_check_outcome gn_sim_grade(const struct gn_topology *t, const struct gn_sim_result *r,
-				   const struct gn_check *c, struct gn_err *why);
 
 /*
  * Return the time, in ns after the event's publication, at which the curve @c reaches @informed members,

@@ -13,6 +13,12 @@
 	" WHEN what = 'crash' THEN iif(detail LIKE '%tolerated', 'tolerated', 'expected')"         \
 	" WHEN detail LIKE '%no effect%' THEN 'no effect' ELSE 'applied' END)"
 
+/* The table `grade` with its column `outcome`, which the oldest results also have only in their wording. */
+#define GN_GRADES_SQL                                                                                         \
+	"(SELECT id, title, possible, reason, hint, coalesce(outcome, CASE WHEN reason IS NULL THEN 'passed'" \
+	" WHEN reason LIKE 'cannot be judged%' THEN 'unjudged' ELSE 'failed' END) AS outcome"                 \
+	" FROM grade NATURAL LEFT JOIN (SELECT NULL AS outcome))"
+
 /* A schedule entry without selectors that a user injected into the running network. */
 struct gn_manual_entry {
 	const char *text; /* for gn_topology_plan_action() */

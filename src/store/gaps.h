@@ -15,6 +15,7 @@ enum gn_gap_kind {
 	GN_GAP_IDLE_DISK_FAULT,
 	GN_GAP_IDLE_PORT_FAULT,
 	GN_GAP_IDLE_NETWORK_FAULT,
+	GN_GAP_LAST_FUTILE = GN_GAP_IDLE_NETWORK_FAULT, /* up to here, a whole entry has had no effect */
 	GN_GAP_UNRELATED_FAULT,
 	GN_GAP_FUTILE_ACTION,
 	GN_GAP_BYPASSED_FAULT,
@@ -44,14 +45,27 @@ enum gn_gap_kind {
 	GN_GAP_FOREIGN_SYNC,
 	GN_GAP_VIRTUAL_TIME,
 	GN_GAP_REPLACED_FILE,
+	GN_GAP_UNKNOWN /* in the result of another version */
+};
+
+/* The checks whose failure a gap can hide or cause; judge/gaps.c has the rules. */
+enum gn_gap_scope {
+	GN_SCOPE_NONE,
+	GN_SCOPE_ALL,
+	GN_SCOPE_RECORDS,
+	GN_SCOPE_PROGRESS,
+	GN_SCOPE_TIMING,
+	GN_SCOPE_LATENCY,
+	GN_SCOPE_TEST,
+	GN_SCOPES
 };
 
 #define GN_GAP_UNTIMED INT64_MIN
 
-/* Why the limit of a container was not applied, as the table `action` has it. */
+/* Why the limit of a container was not applied. */
 #define GN_NO_CGROUPS "this user cannot create cgroups"
 
-/* The remedy for every limit of the model of a disk. A hunt looks for this text. */
+/* The remedy for every limit of the model of a disk. A hunt looks for this text in the error of a run. */
 #define GN_USE_REAL_DISK   "give the node a real disk with \"disk: ext4\""
 #define GN_WANTED_IO_URING "asked for io_uring, which modeled disk faults turn off"
 
@@ -70,7 +84,24 @@ void gn_store_gap(struct gn_store *s, struct gn_gap gap);
 /* Like gn_store_gap(), for a run that has ended. Return: 0 or -Exxx. */
 int gn_db_add_gap(sqlite3 *db, struct gn_gap gap, struct gn_err *err);
 
-/* That sentence for a row, in SQL. It contains untrusted text. */
+struct gn_recorded_gaps {
+	struct gn_recorded_gap {
+		enum gn_gap_kind kind;
+		enum gn_gap_scope hides, causes;
+		int64_t t, host, entry, row; /* @host and @entry may be 0 */
+		char *text;
+	} * all;
+	size_t n;
+};
+
+/* The caller zeroes @ret and releases it, even after a failure. Return: 0 or -Exxx. */
+int gn_recorded_gaps_read(sqlite3 *db, struct gn_recorded_gaps *ret, struct gn_err *err);
+void gn_recorded_gaps_done(struct gn_recorded_gaps *gaps);
+
+/* Return whether a gap of this @kind is a limit of the model of a disk. */
+bool gn_gap_needs_real_disk(enum gn_gap_kind kind);
+
+/* The sentence of a row, in SQL. It contains untrusted text. */
 #define GN_GAP_TEXT_SQL                                                                                   \
 	"substr(subject, 1, 200) || iif(t_ns IS NULL, ' ', printf(' at %.10g s ', round(t_ns / 1e9, 2)))" \
 	" || problem || ifnull('; ' || remedy, '')"

@@ -42,7 +42,6 @@ int gn_study_simulate(const struct gn_topology *t, struct gn_study_outcome *ret,
 	const struct gn_sim_options o = { .topology = t };
 	struct gn_sim_result s = { 0 };
 	gn_time start = gn_now();
-	struct gn_err why;
 
 	gn_study_outcome_begin(ret, t);
 	ret->started = time(NULL);
@@ -51,9 +50,12 @@ int gn_study_simulate(const struct gn_topology *t, struct gn_study_outcome *ret,
 	if (!r)
 		r = gn_sim_run(&o, &s, err);
 	/* As in a live study, a check that does not pass fails the run. */
-	for (uint32_t i = 0; !r && i < t->n_checks; i++)
-		if (gn_sim_grade(t, &s, &t->checks[i], &why) != GN_CHECK_PASSED)
-			r = gn_fail(err, -EIO, "check %u did not pass: %s", i + 1, why.text);
+	for (uint32_t i = 0; !r && i < t->n_checks; i++) {
+		const struct gn_judgment j = gn_judge_simulated(t, &t->checks[i], &s.evidence, GN_AS_WRITTEN);
+
+		if (j.outcome != GN_CHECK_PASSED)
+			r = gn_fail(err, -EIO, "check %u did not pass: %s", i + 1, j.why);
+	}
 	if (!r)
 		gn_study_measure_simulation(t, &s, ret);
 	gn_sim_result_done(&s);

@@ -37,7 +37,7 @@ struct gn_check {
 };
 
 /* Return whether the check is evaluated from the recorded results, after the run. */
-static inline bool gn_check_is_bound(const struct gn_check *c)
+static inline bool gn_check_uses_records(const struct gn_check *c)
 {
 	return !c->failure_reason &&
 	       (c->kind->claim == GN_CLAIM_BOUND || c->kind->claim == GN_CLAIM_EVENTUALLY);

@@ -20,14 +20,14 @@ OUTAGES, MODEL = "build/plain/tests/unit/store/service/outages_test", "build/pla
 AREAS = {
     "outages": ("store/service/outages store/service/causes store/service/impact store/service/faults",
                 [f"{OUTAGES} {MODEL} tests/cli/outages.py", "tests/net/outages.sh tests/net/service.sh"]),
-    "checks": ("store/service/agreement metrics/elections metrics/evidence metrics/metrics"
-               " metrics/observation metrics/recovery"
-               " store/service/largest_part store/judgment live/checks/bounds",
+    "checks": ("store/service/agreement metrics/elections judge/bounds metrics/metrics"
+               " judge/observation judge/recovery judge/gaps"
+               " store/service/largest_part judge/judgment judge/judge",
                [f"{OUTAGES} tests/cli/checks.py tests/cli/elections.py tests/cli/agreement.py",
                 "tests/cli/eventually.py tests/net/eventually.sh tests/net/service.sh"]),
     "faults": ("live/faults/actions live/faults/faults live/faults/network live/faults/nodes"
                " live/faults/manual live/faults/signals"
-               " live/faults/programs live/faults/end store/no_effect store/fault_log",
+               " live/faults/programs live/faults/end judge/no_effect store/fault_log",
                ["tests/cli/no-effect.sh tests/net/restarts.sh tests/net/fault-table.sh tests/cli/faults.py",
                 "tests/net/schedule.sh tests/net/cuts.sh tests/net/power-loss.sh tests/net/crashes.sh",
                 "tests/net/schedule-netem.sh",

@@ -11,7 +11,7 @@
  */
 #include <malloc.h>
 
-#include "live/checks/bounds.h"
+#include "judge/judge.h"
 #include "metrics/derive.h"
 #include "models.h"
 #include "store/schema.h"
@@ -401,7 +401,6 @@ static struct result run(const struct scenario *s)
 		[ELECTIONS] = { GN_CLAIM_BOUND, .metric = GN_METRIC_NEEDLESS_ELECTIONS, .phrase = "" },
 	};
 	struct result r = { .of = { 0 } };
-	struct gn_err why;
 
 	execute("ROLLBACK TO empty", GN_NO_ARGS);
 	execute("INSERT INTO client(id, name, node, kind, interval_ns) VALUES(1, 'w', 1, ?, ?)",
@@ -419,10 +418,12 @@ static struct result run(const struct scenario *s)
 		const struct gn_check c = { &kinds[i], .subject = i < AGREEMENT ? "w" : "role",
 					    .bound = i == ELECTIONS ? 0 : (double)s->limit,
 					    .eventual = GN_EVENTUALLY_SERVED };
+		struct gn_judgment j;
 
-		if (gn_check_judge_record(&(struct gn_topology){ 0 }, &c, db, &r.of[i], &why, NULL))
+		if (gn_judge_check(&(struct gn_topology){ 0 }, &c, db, GN_AS_EXECUTED, &j, NULL))
 			abort();
-		snprintf(r.why[i], sizeof(r.why[i]), "%.190s", *why.text ? why.text : "passed");
+		r.of[i] = j.outcome;
+		snprintf(r.why[i], sizeof(r.why[i]), "%.190s", *j.why ? j.why : "passed");
 	}
 	return r;
 }

@@ -3,8 +3,8 @@
  * evaluated at the end of a live run, with any faults that are still in effect. */
 #pragma once
 
+#include "judge/judgment.h"
 #include "live/checks/probes.h"
-#include "store/judgment.h"
 
 /* Write the results to the table `grade`, either all or none. Return: 0; -EINTR if o->cancel canceled the
  * evaluation; or another negative errno. */

@@ -3,12 +3,11 @@
  * ICMP payload identifies the ping's packets, even behind NAT and inside tunnels. */
 #pragma once
 
+#include "judge/network.h"
 #include "live/shaper/tap.h"
-#include "topo/topology.h"
-#include "util/ip.h"
 
 enum { GN_TRAIL_BYTES = 512 }; /* captured per frame, including tunnel headers */
-enum { GN_TRAIL_PATTERN = 15, GN_TRAIL_PATH_MAX = 255 };
+enum { GN_TRAIL_PATTERN = 15 };
 
 /* The payload size in bytes for `ping -s`. It is too small for ping's timestamp, so the payload holds only
  * the identifying pattern given with `ping -p`. */
@@ -24,23 +23,6 @@ struct gn_trail {
 	 * destination; 0 if no request was answered. */
 	uint32_t answered;
 	bool overrun; /* too many hops were seen */
-};
-
-/* One ping of a check, and the path that its packets took. */
-struct gn_ping {
-	uint32_t check; /* index of the `checks:` entry that needs this ping; for the caller's use */
-	uint32_t from, to;
-	struct gn_ip ip;
-	gn_dur timeout;
-
-	bool got_answer;   /* ping received a reply from any node */
-	bool answered;	   /* node @to sent a reply */
-	bool inconclusive; /* a broadcast storm occurred, or the packet capture missed packets */
-	/* @end is the last node that the echo request reached; @hops lists the @n_hops intermediate nodes. */
-	uint32_t end, hops[GN_TRAIL_PATH_MAX], n_hops;
-	/* The packets that entered a link; those that did not leave it; and those that a node did not pass
-	 * on. */
-	uint32_t n_sent, n_missing, n_absorbed;
 };
 
 /* Format the hexadecimal payload pattern for `ping -p` that identifies the packets of ping number @ping. */

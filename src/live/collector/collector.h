@@ -5,11 +5,11 @@
  */
 #pragma once
 
+#include "judge/members.h"
 #include "live/collector/beliefs.h"
 #include "live/collector/notices.h"
 #include "live/fidelity/delays.h"
 #include "report/report.h"
-#include "store/membership/final_state.h"
 
 struct gn_live_states;
 

@@ -3,12 +3,12 @@
  * them in table `action`. */
 #pragma once
 
+#include "judge/judgment.h"
 #include "live/channel/channel_message.h"
 #include "live/collector/collector.h"
 #include "live/fidelity/verdict.h"
 #include "live/process/command_runners.h"
 #include "live/process/processes.h"
-#include "store/judgment.h"
 #include "topo/load/load.h"
 #include "util/environment.h"
 
@@ -127,8 +127,8 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c);
  * after the start. */
 const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since);
 
-/* Judge the check `eventually: ready` as if the run ended now. */
-struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c);
+/* Return the evidence for the check `eventually: ready`, as if the run ended now. */
+struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c);
 
 /* Return the current shaping settings (delay, loss, rate and so on) of one direction of a link. @direction
  * is 2 * the link's index + the sending end (0 or 1). */

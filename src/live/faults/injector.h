@@ -2,11 +2,11 @@
 /* The state of the fault injector, and the functions that the files of this directory share. */
 #pragma once
 
+#include "judge/no_effect.h"
 #include "live/faults/faults.h"
 #include "live/shaper/shaper.h"
 #include "store/fault_log.h"
 #include "store/membership/last_fault.h"
-#include "store/no_effect.h"
 #include "topo/schedule/selectors.h"
 
 struct queued {

@@ -87,6 +87,8 @@ static int limit(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 
 	if (gn_cgroups_skips(c->o.cgroups, a)) {
 		row->note = GN_NO_CGROUPS;
+		gn_store_node_stat(c->o.store, node,
+				   of == GN_CGROUP_CPU ? "cpu_limit_skipped" : "memory_limit_skipped", 1);
 		return 0;
 	}
 	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Counts the packets that each fault on the network meets and drops, from the shaper's counters at its start
- * and its end. A fault without traffic is a gap. So is one that a test's requests bypass through a published
- * port. The coordinator of a distributed run cannot wait for the counters of its agents, and counts nothing.
- * store/no_effect.c therefore finds the idle cuts and faults on ports, as it does for simulations.
+ * and its end. judge/no_effect.c decides which faults were idle. The coordinator of a distributed run cannot
+ * wait for the counters of its agents, and counts nothing.
  */
 #include "live/faults/injector.h"
 #include "topo/published_ports.h"
@@ -209,72 +208,21 @@ int gn_faults_count_packets(struct gn_live_faults *c, struct gn_err *err)
 
 /* ---- the result ---- */
 
-/* Return whether a repetition of the same entry as @w may have met a packet. */
-static bool has_entry_hit(const struct gn_live_faults *c, const struct gn_packet_watch *w)
-{
-	for (const struct gn_packet_watch *o = c->packets.all; o < c->packets.all + c->packets.n; o++)
-		if (o->is_manual == w->is_manual && o->action->entry == w->action->entry &&
-		    (!w->is_manual || o->plan == w->plan) && !o->is_masked &&
-		    (o->state != CLOSED || o->counts.packets.met))
-			return true;
-	return false;
-}
-
-/* Return whether @a gives links or paths the values that the topology has for them. */
-static bool restores_shapes(const struct gn_topology *t, const struct gn_action *a)
-{
-	bool restores = a->what == GN_ACTION_SET && !a->rule;
-
-	for (uint32_t i = 0; restores && i < gn_action_places(a); i++) {
-		const uint32_t place = gn_action_place(a, i);
-		const struct gn_shape planned =
-			gn_is_pairwise(t) ? gn_pair_shape_at(t, place) : t->links[place / 2].shape[place % 2];
-
-		restores = gn_shape_equal(&planned, &a->values[a->n_targets ? i : 0], a->fields);
-	}
-	return restores;
-}
-
-/* store/no_effect.c reports the cuts and the faults on ports that meet nothing. A host sends nothing to a
- * link without a carrier, so such a fault can bite without a packet. */
-static void record_gap(struct gn_live_faults *c, const struct gn_packet_watch *w)
-{
-	const struct gn_action *a = w->action;
-
-	if (targets_nodes(a) || restores_shapes(c->o.topology, a))
-		return;
-	const bool unplugs = a->what == GN_ACTION_DOWN && a->value;
-	const bool is_idle =
-		(!unplugs || w->counts.bypassing_own) && !w->counts.packets.met && !has_entry_hit(c, w);
-	GN_CLEANUP(gn_free_p)
-	char *subject = gn_format("%s %s", gn_action_name(a->what), *a->target ? a->target : a->detail);
-	struct gn_gap gap = {
-		.t = w->t, .node = GN_NONE, .subject = subject, .entry = w->is_manual ? 0 : a->entry
-	};
-
-	if (w->is_masked && !has_entry_hit(c, w))
-		gap.kind = GN_GAP_MASKED_FAULT;
-	else if (w->state != CLOSED)
-		return;
-	else if (is_idle && w->counts.bypassing)
-		gap.kind = GN_GAP_BYPASSED_FAULT;
-	else if (w->counts.bypassing_own)
-		gap.kind = GN_GAP_BYPASSING_REQUESTS;
-	else if (is_idle && counter_of(a) != OF_CUTS && !(a->rule && a->rule->port))
-		gap.kind = GN_GAP_IDLE_NETWORK_FAULT;
-	else
-		return;
-	gn_store_gap(c->o.store, gap);
-}
-
 int gn_faults_write_packets(struct gn_live_faults *c, struct gn_err *err)
 {
+	GN_CLEANUP(gn_free_p) struct gn_counted_fault *counted = gn_alloc(c->packets.n, sizeof(*counted));
 	const int r = c->packets.n ? read_counters(c, true, err) : 0;
 
 	for (size_t i = 0; r == 0 && i < c->packets.n; i++) {
 		const struct gn_packet_watch *w = &c->packets.all[i];
 
-		record_gap(c, w);
+		counted[i] = (struct gn_counted_fault){ .began = { w->action, w->t, w->is_manual },
+							.plan = w->plan,
+							.is_masked = w->is_masked,
+							.is_counted = w->state == CLOSED,
+							.met = w->counts.packets.met,
+							.bypassing = w->counts.bypassing,
+							.bypassing_own = w->counts.bypassing_own };
 		if (w->state != CLOSED)
 			continue;
 		gn_store_row(c->o.store, GN_TABLE_FAULT_PACKETS,
@@ -282,5 +230,7 @@ int gn_faults_write_packets(struct gn_live_faults *c, struct gn_err *err)
 				    gn_integer((int64_t)w->counts.packets.dropped),
 				    gn_integer(w->is_shared)));
 	}
+	if (r == 0)
+		gn_no_effect_examine_counts(&c->futile, counted, c->packets.n);
 	return r;
 }

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <string.h>
 
+#include "judge/programs.h"
 #include "live/collector/states.h"
 #include "live/control/entry.h"
 #include "live/faults/injector.h"
@@ -54,43 +55,36 @@ static bool has_current_health(const struct gn_live_faults *c, uint32_t node)
 	return !h.check.command || elapsed(c) >= (int64_t)(c->last_action + h.check.start_period + delay);
 }
 
-struct gn_judgment gn_live_faults_judge_readiness(const struct gn_live_faults *c)
+struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c)
 {
+	struct gn_evidence e = { 0 };
 	const int64_t stretch = gn_final_stretch((int64_t)c->last_action, elapsed(c));
-	struct gn_judgment j = { 0 };
 
 	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++) {
 		const struct gn_node *n = &c->o.topology->nodes[v];
-		const enum gn_node_status status = n->program ? status_of(c, v) : GN_STATUS_STOPPED;
+		const enum gn_node_status status = n->program ? status_of(c, v) : GN_STATUS_COMPLETED;
 		const bool runs = status == GN_STATUS_READY || status == GN_STATUS_UNREADY;
-		const bool has_died = n->program && status == GN_STATUS_STOPPED &&
-				      !gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, v);
-		const struct gn_crashes *crashes =
-			runs || has_died ? gn_collector_crashes(c->o.collector, v, runs ? stretch : 0) : NULL;
 
-		if (crashes && has_died)
-			gn_judge(&j, GN_CHECK_UNJUDGED, "nothing has restarted the program of %s, which %s",
-				 n->name, crashes->text.text);
-		else if (crashes && crashes->kind != GN_CRASH_WHILE_STOPPING)
-			gn_judge(&j, GN_CHECK_FAILED, "the program of %s %s", n->name, crashes->text.text);
-		else if (runs && gn_collector_has_restarted(c->o.collector, v, stretch))
-			gn_judge(&j, GN_CHECK_UNJUDGED,
-				 "the program of %s exited and was restarted in the final stretch", n->name);
-		else if (status == GN_STATUS_READY && n->program->expect == GN_EXPECT_EXIT_0)
-			gn_judge(&j, GN_CHECK_FAILED, "the program of %s has not exited", n->name);
-		else if (status == GN_STATUS_UNREADY && has_current_health(c, v))
-			gn_judge(&j, GN_CHECK_FAILED, "the program of %s is not ready", n->name);
-		else if (status == GN_STATUS_UNREADY)
-			gn_judge(&j, GN_CHECK_UNJUDGED,
-				 "the health check of %s needs more time after the last fault", n->name);
-		else if (runs && (unsigned)gn_faults_progress(c, v) & GN_PROGRAM_FAILING &&
-			 has_current_health(c, v))
-			gn_judge(
-				&j, GN_CHECK_UNJUDGED,
-				"the latest health probe of %s has failed; raise the duration, or lower its retries",
-				n->name);
+		if (!runs &&
+		    (status != GN_STATUS_STOPPED || gn_active_fault_at(c->in_force, GN_FAULT_STOPPED, v)))
+			continue;
+		const struct gn_crashes *crashes =
+			gn_collector_crashes(c->o.collector, v, runs ? stretch : 0);
+		const struct gn_final_program p = {
+			.node = n,
+			.status = !runs			      ? GN_FINALLY_DEAD
+				  : status == GN_STATUS_READY ? GN_FINALLY_READY
+							      : GN_FINALLY_UNREADY,
+			.crash = crashes ? crashes->text.text : NULL,
+			.crashed_while_stopping = crashes && crashes->kind == GN_CRASH_WHILE_STOPPING,
+			.has_restarted = gn_collector_has_restarted(c->o.collector, v, stretch),
+			.has_current_health = has_current_health(c, v),
+			.is_failing = (unsigned)gn_faults_progress(c, v) & GN_PROGRAM_FAILING,
+		};
+
+		gn_examine_readiness(&p, &e);
 	}
-	return j;
+	return e;
 }
 
 static int inspect(struct gn_live_faults *c, const char *text, struct gn_acted *ret,

@@ -188,7 +188,8 @@ void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *m
 	ret->of[GN_MEASURE_NEIGHBOUR_OVERFLOWS].value = (double)(drops.neighbours - w->drops.neighbours);
 }
 
-void gn_fidelity_write(const struct gn_measures *measures, struct gn_store *store, struct gn_judgement *ret)
+void gn_fidelity_write(const struct gn_measures *measures, struct gn_store *store,
+		       struct gn_fidelity_verdict *ret)
 {
 	gn_fidelity_judge(measures, ret);
 	for (int i = 0; i < GN_N_MEASURES; i++) {

@@ -45,4 +45,5 @@ void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *m
 		     struct gn_measures *ret);
 
 /* Judge @measures. Write them to the table `fidelity`, and the verdict and its reason to `meta`. */
-void gn_fidelity_write(const struct gn_measures *measures, struct gn_store *store, struct gn_judgement *ret);
+void gn_fidelity_write(const struct gn_measures *measures, struct gn_store *store,
+		       struct gn_fidelity_verdict *ret);

@@ -214,9 +214,9 @@ static void explain(char *text, size_t size, const struct check *c, const struct
 	}
 }
 
-void gn_fidelity_judge(const struct gn_measures *measures, struct gn_judgement *ret)
+void gn_fidelity_judge(const struct gn_measures *measures, struct gn_fidelity_verdict *ret)
 {
-	*ret = (struct gn_judgement){ .grade = GN_VALID };
+	*ret = (struct gn_fidelity_verdict){ .grade = GN_VALID };
 	for (int i = 0; i < GN_N_MEASURES; i++) {
 		const struct gn_measure *f = &measures->of[i];
 		const struct check *c = &checks[i];
@@ -246,7 +246,7 @@ void gn_fidelity_judge(const struct gn_measures *measures, struct gn_judgement *
 }
 
 /* A crash is the program's own doing, and lost records and unsent requests only hide what happened. */
-bool gn_verdict_has_disturbed_programs(const struct gn_judgement *verdict)
+bool gn_verdict_has_disturbed_programs(const struct gn_fidelity_verdict *verdict)
 {
 	for (enum gn_measure_id i = 0; i < GN_N_MEASURES; i++)
 		if (verdict->of[i].grade == GN_INVALID && i != GN_MEASURE_NODES_LOST &&

@@ -87,7 +87,7 @@ enum gn_grade { GN_VALID, GN_SUSPECT, GN_INVALID };
 /* Return "valid", "suspect" or "invalid". */
 const char *gn_grade_name(enum gn_grade grade);
 
-struct gn_judgement {
+struct gn_fidelity_verdict {
 	struct gn_judged {
 		const char *what, *unit, *detail; /* static strings; @detail is borrowed from the measures */
 		double value;			  /* NAN if unknown */
@@ -100,7 +100,7 @@ struct gn_judgement {
 
 /* Grade each measure of emulation accuracy as valid, suspect or invalid by comparing it with its
  * thresholds, and store the grades and the overall verdict in @ret. @ret borrows strings from @measures. */
-void gn_fidelity_judge(const struct gn_measures *measures, struct gn_judgement *ret);
+void gn_fidelity_judge(const struct gn_measures *measures, struct gn_fidelity_verdict *ret);
 
 /* Return whether the run is invalid for a reason that may have changed what its programs did. */
-bool gn_verdict_has_disturbed_programs(const struct gn_judgement *verdict);
+bool gn_verdict_has_disturbed_programs(const struct gn_fidelity_verdict *verdict);

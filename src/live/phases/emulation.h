@@ -46,7 +46,7 @@ extern const char *const gn_failure_names[GN_FAILURES];
 /* How a live run ended, and its fidelity verdict: whether the emulation was accurate enough to trust. */
 struct gn_outcome {
 	enum gn_ending ending;
-	struct gn_judgement verdict;
+	struct gn_fidelity_verdict verdict;
 	enum gn_failure failure;
 	struct gn_err reason; /* of the first failure of that kind */
 	uint32_t failed_node; /* the last node whose process died unexpectedly, or GN_NONE */

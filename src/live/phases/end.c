@@ -4,6 +4,7 @@
  * declarations in emulation.h. */
 #include <string.h>
 
+#include "judge/members.h"
 #include "live/checks/checks.h"
 #include "live/collector/states.h"
 #include "live/environment/capacity.h"
@@ -12,7 +13,6 @@
 #include "live/node/program/process.h"
 #include "live/node/shm.h"
 #include "live/phases/emulation.h"
-#include "store/membership/final_state.h"
 #include "util/printable.h"
 
 /* ---- the keys `duration` and `until` ---- */
@@ -113,7 +113,9 @@ static bool poll_control(const struct emulation *e)
 	if (!c)
 		return false;
 	c->start = e->start;
-	c->is_ready = gn_live_faults_judge_readiness(e->faults).outcome == GN_CHECK_PASSED;
+	const struct gn_evidence readiness = gn_live_faults_readiness(e->faults);
+
+	c->is_ready = gn_decide(&readiness).outcome == GN_CHECK_PASSED;
 	if (c->ends_at_crash && e->outcome.failure == GN_FAILURE_CRASH)
 		c->ends = true;
 	return c->ends;
@@ -261,9 +263,9 @@ static int evaluate_checks(struct emulation *e, struct gn_err *err)
 void gn_emulation_end_schedule(struct emulation *e, int r)
 {
 	if (gn_checks_eventually(e->t, GN_EVENTUALLY_READY)) {
-		const struct gn_judgment j = gn_live_faults_judge_readiness(e->faults);
+		const struct gn_evidence readiness = gn_live_faults_readiness(e->faults);
 
-		gn_record_judgment(e->store, GN_EVENTUALLY_READY, &j);
+		gn_final_evidence_store(e->store, GN_EVENTUALLY_READY, &readiness);
 	}
 	e->o->role->serve_faults(e, false);
 	gn_dependencies_end(e->dependencies, r == 0 && !e->interrupted);

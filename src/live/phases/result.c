@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "judge/members.h"
 #include "live/node/mounts.h"
 #include "live/phases/emulation.h"
 #include "store/gaps.h"
-#include "store/membership/final_state.h"
 #include "store/store.h"
 #include "util/version.h"
 
@@ -113,7 +113,7 @@ static enum gn_holding member_holding(const void *context, uint32_t event, uint3
 		       : h;
 }
 
-static int judge_members(struct emulation *e, struct gn_err *err)
+static int examine_members(struct emulation *e, struct gn_err *err)
 {
 	struct gn_final_state s = { .topology = e->t,
 				    .end = e->ended - e->start,
@@ -122,7 +122,7 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 				    .context = e,
 				    .runs = member_runs,
 				    .holding = member_holding };
-	struct gn_judgment judgments[GN_EVENTUALS];
+	struct gn_evidence evidence[GN_EVENTUALS];
 	struct gn_beliefs *beliefs = NULL;
 	int r = 0;
 
@@ -131,7 +131,7 @@ static int judge_members(struct emulation *e, struct gn_err *err)
 	s.faults = gn_live_faults_in_force(e->faults, &s.last_fault);
 	s.beliefs = beliefs;
 	if (r == 0)
-		r = gn_judge_members(&s, e->store, judgments, err);
+		r = gn_examine_members(&s, e->store, evidence, err);
 	gn_beliefs_free(beliefs);
 	return r;
 }
@@ -182,7 +182,7 @@ int gn_emulation_close_result(struct emulation *e, struct gn_err *err)
 		r = gn_belief_log_write(e->collector.beliefs, err);
 	if (r == 0) {
 		gn_collector_write_stats(&e->collector, &e->measures);
-		r = judge_members(e, err);
+		r = examine_members(e, err);
 	}
 	if (r == 0) {
 		gn_dependencies_write(e->dependencies, e->store, e->start);

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Completes run.db on the host after the network of a live run is gone, with what can be concluded only then:
  * the derived tables, the checks of bounds, exceeded limits and the grade of the test command. */
-#include <sys/wait.h>
-
-#include "config/units.h"
-#include "live/checks/bounds.h"
+#include "judge/judge.h"
+#include "judge/programs.h"
 #include "live/roles/roles.h"
 #include "live/roles/start.h"
 #include "metrics/derive.h"
 #include "store/gaps.h"
-#include "store/judgment.h"
 #include "topo/check.h"
 #include "util/log.h"
 
@@ -38,7 +35,7 @@ static int add_rows(const struct gn_topology *t, const char *path, struct gn_err
 	gn_run_meta(db, "failure", failure, sizeof(failure));
 	/* An incomplete run proves no bound. */
 	if (!r && !gn_has_word("interrupt killed", ended_by) && !gn_has_word("machine", failure))
-		r = gn_checks_evaluate_bounds(t, db, err);
+		r = gn_judge_run(t, db, err);
 	return r ? r : gn_db_execute(db, "COMMIT", GN_NO_ARGS, err);
 }
 
@@ -65,7 +62,7 @@ int gn_run_conclude(const struct gn_topology *t, const char *dir, struct gn_err 
 /* Finds the node ?1 if its limit ?2 was not applied, and its peak memory or its mean load exceeded ?3. */
 static const char exceeded_limit[] =
 	"SELECT printf('the %s limit of %s', ?2, name) FROM resource JOIN node ON id = node WHERE id = ?1"
-	" AND name IN (SELECT target FROM action WHERE what = ?2 AND instr(detail, '" GN_NO_CGROUPS "'))"
+	" AND id IN (SELECT node FROM node_stat WHERE key = ?2 || '_limit_skipped')"
 	" GROUP BY id HAVING iif(?2 = 'cpu', 1e6 * max(cpu_ns) / max(max(t_ns), 1e9), max(memory_bytes)) > ?3";
 
 int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err)
@@ -94,46 +91,13 @@ int gn_run_record_exceeded_limits(const struct gn_run *run, struct gn_err *err)
 	return r;
 }
 
-static void judge_test(const struct gn_run *r, sqlite3 *db, struct gn_judgment *j)
-{
-	const struct gn_test_command *c = r->test;
-	const gn_dur limit = r->topology->duration;
-	char text[GN_UNIT_TEXT];
-
-	if (c->is_interrupted)
-		gn_judge(j, GN_CHECK_UNJUDGED, "it was interrupted");
-	else if (c->is_cut_short && gn_run_meta_int(db, "ended_ns", 0) >= (int64_t)limit)
-		gn_judge(j, GN_CHECK_FAILED,
-			 "it was terminated at the time limit of %s; raise that with --set duration=TIME",
-			 gn_unit_format(GN_QUANTITY_DURATION, limit, text));
-	else if (c->is_cut_short || c->phase != GN_TEST_ENDED)
-		gn_judge(j, GN_CHECK_UNJUDGED, "the run ended before the command");
-	else if (WIFSIGNALED(c->status))
-		gn_judge(j, GN_CHECK_FAILED, "it was killed by signal %d", WTERMSIG(c->status));
-	else if (c->status)
-		gn_judge(j, GN_CHECK_FAILED, "it exited with status %d", WEXITSTATUS(c->status));
-	GN_EACH_OPTIONAL_ROW (
-		q, db, "SELECT " GN_GAP_TEXT_SQL " FROM gap WHERE hides IN ('all', 'test') ORDER BY rowid",
-		GN_NO_ARGS)
-		gn_judge(j, GN_CHECK_UNJUDGED, "%s", gn_db_string(q, 0));
-}
-
-/* The title omits the arguments, which may contain passwords. */
 int gn_run_judge_test(const struct gn_run *r, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/run.db", r->dir.path);
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	struct gn_judgment j = { 0 };
-	const int opened = open_to_complete(path, &db, err);
+	const struct gn_test_command *c = r->test;
+	const struct gn_finished_test test = { *c->words, c->is_interrupted, c->is_cut_short,
+					       c->phase == GN_TEST_ENDED, c->status };
 
-	if (opened)
-		return opened;
-	judge_test(r, db, &j);
-	return gn_db_execute(
-		db,
-		"INSERT INTO grade VALUES(?1, 'the command ' || ?2 || ' succeeds', ?3 = '', ?3 = '', 1,"
-		" nullif(?3, ''), NULL, ?4)",
-		GN_ROW(gn_id(r->topology->n_checks), gn_text(*r->test->words), gn_text(j.why),
-		       gn_text(gn_check_outcome_name(j.outcome))),
-		err);
+	return open_to_complete(path, &db, err) ?: gn_judge_test(r->topology, &test, db, err);
 }

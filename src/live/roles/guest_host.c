@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "live/collector/beliefs.h"
+#include "live/control/client.h"
 #include "live/environment/capacity.h"
 #include "live/fidelity/cpu_load.h"
 #include "live/node/mounts.h"
@@ -26,7 +27,6 @@
 #include "util/printable.h"
 #include "util/proc.h"
 #include "util/signals.h"
-#include "live/control/client.h"
 #include "util/spawn.h"
 
 #define BOOT_TIMEOUT	 (60 * GN_SEC)

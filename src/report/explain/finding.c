@@ -2,6 +2,7 @@
 /* Chooses the failure with which the explanation of a run leads, and finds the records that are its witness.
  */
 #include "report/explain/steps.h"
+#include "store/actions.h"
 
 /* clang-format off */
 #define META(key) "(SELECT value FROM meta WHERE key = '" key "')"
@@ -10,8 +11,8 @@
 static const char finding[] =
 	"DROP TABLE IF EXISTS temp.finding; CREATE TEMP TABLE finding AS WITH failure AS ("
 	" SELECT title AS name, 'The check \"' || title || '\" failed' AS property, reason, metric, subject,"
-	"  wrong_data AS proof, iif(wrong_data, 0, 2) AS place, id FROM grade LEFT JOIN claim ON grade = id"
-	"  WHERE NOT passed AND reason NOT LIKE 'cannot be judged%'"
+	"  wrong_data AS proof, iif(wrong_data, 0, 2) AS place, id FROM " GN_GRADES_SQL " LEFT JOIN claim ON grade = id"
+	"  WHERE outcome = 'failed'"
 	" UNION ALL SELECT 'crash', 'A program failed', value, 'crash', NULL, 1, 1, key FROM meta"
 	"  WHERE key = 'restarted_crash' OR (key = 'failure_reason' AND " META("failure") " = 'crash')"
 	" UNION ALL SELECT 'command', printf('The command \"%!.100s\" did not pass', replace(text, char(10), ' ')),"

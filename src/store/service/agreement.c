@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Judges whether the nodes agree on a state: how soon they did after each fault, and whether they do at the
- * end of the run. gossipnet-results(5) has the definitions.
+ * Finds out whether the nodes agree on a state: how soon they did after each fault, and whether they do at
+ * the end of the run. gossipnet-results(5) has the definitions.
  *
  * One sweep over the run finds the episodes in which the nodes are not known to agree. The start and the end
  * of each fault are then charged with the episodes up to the next such moment.
  */
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <string.h>
 
 #include "store/service/largest_part.h"
@@ -41,17 +42,31 @@ struct watched_node {
 	int64_t lost; /* when the node last left the largest part, or INT64_MIN */
 };
 
-struct judge {
+struct sweep {
 	const struct gn_state_history *h;
 	struct gn_largest_part *part;
 	struct watched_node *nodes;
 	struct moment *moments; /* by time, like the episodes */
 	struct episode *episodes;
 	size_t n_moments, n_episodes, cap_episodes;
-	struct gn_judgment last; /* whether the nodes agree at the end */
+	struct gn_agreement last; /* whether the nodes agree at the end */
 };
 
 /* ---- one instant ---- */
+
+/* Keep the first reason for the worst @degree. */
+static GN_PRINTF(3, 4) void note(struct gn_agreement *a, enum gn_agreement_degree degree, const char *fmt,
+				 ...)
+{
+	va_list args;
+
+	if (degree <= a->degree)
+		return;
+	a->degree = degree;
+	va_start(args, fmt);
+	vsnprintf(a->why, sizeof(a->why), fmt, args);
+	va_end(args);
+}
 
 static bool has_word(const char *text, const char *word)
 {
@@ -62,38 +77,38 @@ static bool has_word(const char *text, const char *word)
 	return false;
 }
 
-static bool was_held(const struct judge *j, const char *value, int64_t t)
+static bool was_held(const struct sweep *s, const char *value, int64_t t)
 {
-	for (size_t i = 0; i < j->h->n; i++) {
-		const char *old = gn_state_before(&j->h->nodes[i], t)->value;
+	for (size_t i = 0; i < s->h->n; i++) {
+		const char *old = gn_state_before(&s->h->nodes[i], t)->value;
 
-		if (j->nodes[i].counts && old && !strcmp(old, value))
+		if (s->nodes[i].counts && old && !strcmp(old, value))
 			return true;
 	}
 	return false;
 }
 
 /* A view is stale if it names a node and is older than the loss of that node. */
-static void judge_view(const struct judge *j, const char *value, const char *holder, struct gn_judgment *ret)
+static void examine_view(const struct sweep *s, const char *value, const char *holder,
+			 struct gn_agreement *ret)
 {
-	for (size_t i = 0; i < j->h->n; i++) {
-		const struct gn_state_holder *node = &j->h->nodes[i];
+	for (size_t i = 0; i < s->h->n; i++) {
+		const struct gn_state_holder *node = &s->h->nodes[i];
 		const bool is_named =
-			!j->nodes[i].counts && (has_word(value, node->name) || has_word(value, node->ip));
-		const char *own = j->nodes[i].known;
+			!s->nodes[i].counts && (has_word(value, node->name) || has_word(value, node->ip));
+		const char *own = s->nodes[i].known;
 
-		if (!j->nodes[i].counts && !j->h->leaders && own && gn_has_word("master primary", own) &&
+		if (!s->nodes[i].counts && !s->h->leaders && own && gn_has_word("master primary", own) &&
 		    strcmp(own, value))
-			gn_judge(
-				ret, GN_CHECK_UNJUDGED,
-				"no node is \"%s\" since %s was lost; if that value is a role, give %s the key \"leader: %s\"",
-				own, node->name, j->h->name, own);
-		if (j->nodes[i].counts || (!is_named && strlen(value) < GN_STATE_VALUE_MAX) ||
-		    !was_held(j, value, j->nodes[i].lost))
+			note(ret, GN_NODES_MAY_DISAGREE,
+			     "no node is \"%s\" since %s was lost; if that value is a role, give %s the key \"leader: %s\"",
+			     own, node->name, s->h->name, own);
+		if (s->nodes[i].counts || (!is_named && strlen(value) < GN_STATE_VALUE_MAX) ||
+		    !was_held(s, value, s->nodes[i].lost))
 			continue;
-		gn_judge(ret, is_named ? GN_CHECK_FAILED : GN_CHECK_UNJUDGED,
-			 "%s is still \"%.60s\" at %s, which %s", j->h->name, value, holder,
-			 is_named ? "names a lost node" : "is too long to be searched for a lost node");
+		note(ret, is_named ? GN_NODES_DISAGREE : GN_NODES_MAY_DISAGREE,
+		     "%s is still \"%.60s\" at %s, which %s", s->h->name, value, holder,
+		     is_named ? "names a lost node" : "is too long to be searched for a lost node");
 	}
 }
 
@@ -113,25 +128,24 @@ static bool is_campaigning(const char *role)
 	return strcasestr(role, "candidate") || !strcasecmp(role, "looking");
 }
 
-/* Judge whether the nodes that count agree just before @t. A node proves no disagreement until it has shown
+/* Examine whether the nodes that count agree just before @t. A node proves no disagreement until it has shown
  * the state. */
-static void examine(const struct judge *j, int64_t t, struct gn_judgment *ret)
+static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 {
-	const struct gn_state_history *h = j->h;
+	const struct gn_state_history *h = s->h;
 	const char *value = NULL, *holder = NULL, *silent = NULL;
 	int64_t leaders = 0;
 
-	for (size_t i = 0; i < h->n && ret->outcome != GN_CHECK_FAILED; i++) {
+	for (size_t i = 0; i < h->n && ret->degree != GN_NODES_DISAGREE; i++) {
 		const struct gn_state_change *c = gn_state_before(&h->nodes[i], t);
 		const char *name = h->nodes[i].name;
 
-		if (!j->nodes[i].counts)
+		if (!s->nodes[i].counts)
 			continue;
 		if (c->is_starting || !h->nodes[i].had_value) {
 			silent = name;
 		} else if (!c->value) {
-			gn_judge(ret, GN_CHECK_FAILED, "%s is running, but its %s has no value", name,
-				 h->name);
+			note(ret, GN_NODES_DISAGREE, "%s is running, but its %s has no value", name, h->name);
 		} else if (c->is_leader) {
 			leaders++;
 		} else if (!value) {
@@ -141,35 +155,35 @@ static void examine(const struct judge *j, int64_t t, struct gn_judgment *ret)
 			const size_t skip = shared_prefix(value, c->value);
 			const char *dots = skip ? "..." : "";
 
-			gn_judge(ret, GN_CHECK_FAILED, "%s is \"%s%.60s\" at %s, but \"%s%.60s\" at %s",
-				 h->name, dots, value + skip, holder, dots, c->value + skip, name);
+			note(ret, GN_NODES_DISAGREE, "%s is \"%s%.60s\" at %s, but \"%s%.60s\" at %s",
+			     h->name, dots, value + skip, holder, dots, c->value + skip, name);
 		}
 	}
 	if (silent && leaders <= h->leaders)
-		gn_judge(ret, GN_CHECK_UNJUDGED, "%s has not shown its %s since it started", silent, h->name);
+		note(ret, GN_NODES_MAY_DISAGREE, "%s has not shown its %s since it started", silent, h->name);
 	else if (!value && !leaders)
-		gn_judge(ret, GN_CHECK_UNJUDGED, "no node with the state %s is running at the end", h->name);
+		note(ret, GN_NODES_MAY_DISAGREE, "no node with the state %s is running at the end", h->name);
 	else if (leaders != h->leaders)
-		gn_judge(ret, GN_CHECK_FAILED, "%s: the number of leaders is %" PRId64 " instead of %" PRId64,
-			 h->name, leaders, h->leaders);
+		note(ret, GN_NODES_DISAGREE, "%s: the number of leaders is %" PRId64 " instead of %" PRId64,
+		     h->name, leaders, h->leaders);
 	else if (leaders && value && is_campaigning(value))
-		gn_judge(ret, GN_CHECK_FAILED, "%s: no node follows the leader; %s is \"%.60s\"", h->name,
-			 holder, value);
-	if (value && ret->outcome != GN_CHECK_FAILED)
-		judge_view(j, value, holder, ret);
+		note(ret, GN_NODES_DISAGREE, "%s: no node follows the leader; %s is \"%.60s\"", h->name,
+		     holder, value);
+	if (value && ret->degree != GN_NODES_DISAGREE)
+		examine_view(s, value, holder, ret);
 }
 
 /* ---- the sweep ---- */
 
-/* Update j->nodes to the changes at @t. Return whether a node that counts has taken a new value. */
-static bool watch(struct judge *j, int64_t t)
+/* Update s->nodes to the changes at @t. Return whether a node that counts has taken a new value. */
+static bool watch(struct sweep *s, int64_t t)
 {
-	const bool *counts = gn_largest_part_before(j->part, t + 1);
+	const bool *counts = gn_largest_part_before(s->part, t + 1);
 	bool has_news = false;
 
-	for (size_t i = 0; i < j->h->n; i++) {
-		struct watched_node *node = &j->nodes[i];
-		const char *value = gn_state_before(&j->h->nodes[i], t + 1)->value;
+	for (size_t i = 0; i < s->h->n; i++) {
+		struct watched_node *node = &s->nodes[i];
+		const char *value = gn_state_before(&s->h->nodes[i], t + 1)->value;
 
 		if (node->counts && !counts[i])
 			node->lost = t;
@@ -183,29 +197,29 @@ static bool watch(struct judge *j, int64_t t)
 }
 
 /* Examine the period from @t to @next, in which nothing changes. */
-static void step(struct judge *j, int64_t t, int64_t next)
+static void step(struct sweep *s, int64_t t, int64_t next)
 {
-	const bool has_news = watch(j, t),
-		   is_open = j->n_episodes && j->episodes[j->n_episodes - 1].end == NEVER;
+	const bool has_news = watch(s, t),
+		   is_open = s->n_episodes && s->episodes[s->n_episodes - 1].end == NEVER;
 
-	j->last = (struct gn_judgment){ 0 };
-	examine(j, t + 1, &j->last);
-	if (!is_open && !has_news && j->last.outcome == GN_CHECK_PASSED)
+	s->last = (struct gn_agreement){ 0 };
+	examine(s, t + 1, &s->last);
+	if (!is_open && !has_news && s->last.degree == GN_NODES_AGREE)
 		return;
 	if (!is_open)
-		*GN_APPEND(j->episodes, j->n_episodes, j->cap_episodes) =
+		*GN_APPEND(s->episodes, s->n_episodes, s->cap_episodes) =
 			(struct episode){ t, NEVER, INT64_MIN, false };
-	struct episode *e = &j->episodes[j->n_episodes - 1];
+	struct episode *e = &s->episodes[s->n_episodes - 1];
 
 	e->has_news |= has_news;
-	if (j->last.outcome == GN_CHECK_PASSED)
+	if (s->last.degree == GN_NODES_AGREE)
 		e->end = t;
-	if (j->last.outcome == GN_CHECK_FAILED)
+	if (s->last.degree == GN_NODES_DISAGREE)
 		e->proven = next;
 }
 
 /* The file is untrusted, so times are limited to a range in which differences cannot overflow. */
-static int sweep(sqlite3 *db, struct judge *j, struct gn_err *err)
+static int sweep(sqlite3 *db, struct sweep *s, struct gn_err *err)
 {
 	static const char sql[] =
 		"SELECT t, lead(t, 1, ?2) OVER (ORDER BY t) FROM (SELECT t_ns AS t FROM state WHERE name = ?1"
@@ -213,26 +227,26 @@ static int sweep(sqlite3 *db, struct judge *j, struct gn_err *err)
 		" UNION SELECT 0) WHERE t BETWEEN -(1 << 58) AND min(?2, 1 << 58) ORDER BY t";
 	int r = 0;
 
-	GN_EACH_ROW (q, db, sql, GN_ROW(gn_text(j->h->name), gn_integer(j->h->end)), r, err)
-		step(j, sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1));
+	GN_EACH_ROW (q, db, sql, GN_ROW(gn_text(s->h->name), gn_integer(s->h->end)), r, err)
+		step(s, sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1));
 	return r;
 }
 
-static int judge_init(sqlite3 *db, struct judge *j, struct gn_err *err)
+static int sweep_init(sqlite3 *db, struct sweep *s, struct gn_err *err)
 {
-	j->part = gn_largest_part_new(j->h);
-	j->nodes = gn_alloc(j->h->n, sizeof(*j->nodes));
-	for (size_t i = 0; i < j->h->n; i++)
-		j->nodes[i].lost = INT64_MIN;
-	return sweep(db, j, err);
+	s->part = gn_largest_part_new(s->h);
+	s->nodes = gn_alloc(s->h->n, sizeof(*s->nodes));
+	for (size_t i = 0; i < s->h->n; i++)
+		s->nodes[i].lost = INT64_MIN;
+	return sweep(db, s, err);
 }
 
-static void judge_done(struct judge *j)
+static void sweep_done(struct sweep *s)
 {
-	gn_largest_part_free(j->part);
-	free(j->nodes);
-	free(j->moments);
-	free(j->episodes);
+	gn_largest_part_free(s->part);
+	free(s->nodes);
+	free(s->moments);
+	free(s->episodes);
 }
 
 /* ---- the time to agree ---- */
@@ -247,41 +261,41 @@ struct finding {
 	int64_t since; /* when the last agreement began */
 };
 
-static bool loses_node(const struct judge *j, int64_t t)
+static bool loses_node(const struct sweep *s, int64_t t)
 {
-	for (size_t i = 0; i < j->h->n; i++)
-		if (gn_largest_part_before(j->part, t - SIMULTANEOUS)[i] &&
-		    !gn_largest_part_before(j->part, t + SIMULTANEOUS)[i])
+	for (size_t i = 0; i < s->h->n; i++)
+		if (gn_largest_part_before(s->part, t - SIMULTANEOUS)[i] &&
+		    !gn_largest_part_before(s->part, t + SIMULTANEOUS)[i])
 			return true;
 	return false;
 }
 
 /* Return the next moment after @m. A stale view can look like agreement, so after the loss of a node, faults
  * on other hosts do not end the wait for the first episode, which is number @first. */
-static int64_t horizon_of(const struct judge *j, const struct moment *m, size_t first)
+static int64_t horizon_of(const struct sweep *s, const struct moment *m, size_t first)
 {
-	const struct moment *next = m, *end = j->moments + j->n_moments;
+	const struct moment *next = m, *end = s->moments + s->n_moments;
 
 	while (next < end && (next->t - m->t <= SIMULTANEOUS || next->is_covered))
 		next++;
-	if (next < end && next->is_remote && first < j->n_episodes && !j->h->leaders && loses_node(j, m->t))
-		while (next < end && next->is_remote && next->t <= j->episodes[first].begin + SIMULTANEOUS)
+	if (next < end && next->is_remote && first < s->n_episodes && !s->h->leaders && loses_node(s, m->t))
+		while (next < end && next->is_remote && next->t <= s->episodes[first].begin + SIMULTANEOUS)
 			next++;
 	return next < end ? next->t : NEVER;
 }
 
 /* Charge the moment @m with its episodes. Once the nodes have reacted to it and then agreed for the time
  * @settled, an episode counts only with its own length. */
-static struct finding follow(const struct judge *j, const struct moment *m, int64_t settled)
+static struct finding follow(const struct sweep *s, const struct moment *m, int64_t settled)
 {
 	const size_t first =
-		GN_BISECT(i, 0, j->n_episodes, j->episodes[i].begin < m->t && j->episodes[i].end <= m->t);
-	const int64_t horizon = horizon_of(j, m, first);
+		GN_BISECT(i, 0, s->n_episodes, s->episodes[i].begin < m->t && s->episodes[i].end <= m->t);
+	const int64_t horizon = horizon_of(s, m, first);
 	struct finding found = { UNCHANGED, 0, m->t };
 	bool has_reacted = m->is_end, has_settled = false;
 
-	for (size_t i = first; i < j->n_episodes; i++) {
-		const struct episode *e = &j->episodes[i];
+	for (size_t i = first; i < s->n_episodes; i++) {
+		const struct episode *e = &s->episodes[i];
 
 		if (e->begin >= horizon - SIMULTANEOUS && e->end >= horizon)
 			break;
@@ -293,28 +307,28 @@ static struct finding follow(const struct judge *j, const struct moment *m, int6
 
 		found.after = GN_MAX(found.after, GN_MAX(until, from) - from);
 		found.since = e->end;
-		found.outcome = e->end != NEVER			     ? AGREED
-				: j->last.outcome == GN_CHECK_FAILED ? DISAGREED
-								     : UNKNOWN;
+		found.outcome = e->end != NEVER			      ? AGREED
+				: s->last.degree == GN_NODES_DISAGREE ? DISAGREED
+								      : UNKNOWN;
 	}
 	return found;
 }
 
 /* Return the agreed value at @t or the names of the leaders, as a string to free(); or NULL. */
-static char *value_at(const struct judge *j, int64_t t)
+static char *value_at(const struct sweep *s, int64_t t)
 {
-	const bool *counts = gn_largest_part_before(j->part, t + 1);
+	const bool *counts = gn_largest_part_before(s->part, t + 1);
 
-	for (size_t i = 0; !j->h->leaders && i < j->h->n; i++)
+	for (size_t i = 0; !s->h->leaders && i < s->h->n; i++)
 		if (counts[i])
-			return gn_strdup(gn_state_before(&j->h->nodes[i], t + 1)->value);
-	return gn_state_leaders(j->h, counts, t + 1);
+			return gn_strdup(gn_state_before(&s->h->nodes[i], t + 1)->value);
+	return gn_state_leaders(s->h, counts, t + 1);
 }
 
-static int write_moment(sqlite3 *db, const struct judge *j, const struct moment *m, struct gn_err *err)
+static int write_moment(sqlite3 *db, const struct sweep *s, const struct moment *m, struct gn_err *err)
 {
-	const struct finding found = follow(j, m, SETTLED);
-	const struct gn_value fault = gn_integer(m->fault), name = gn_text(j->h->name),
+	const struct finding found = follow(s, m, SETTLED);
+	const struct gn_value fault = gn_integer(m->fault), name = gn_text(s->h->name),
 			      outcome = gn_text(outcomes[found.outcome]);
 	const int r = gn_db_execute(db, "INSERT INTO convergence VALUES(?, ?, ?, ?, ?)",
 				    GN_ROW(fault, name, gn_text(m->is_end ? "end" : "start"), outcome,
@@ -328,7 +342,7 @@ static int write_moment(sqlite3 *db, const struct judge *j, const struct moment 
 				     "UPDATE agreement SET outcome = ?, after_ns = NULL, value = NULL"
 				     " WHERE fault = ? AND name = ?",
 				     GN_ROW(outcome, fault, name), err);
-	GN_CLEANUP(gn_free_p) char *value = found.outcome <= AGREED ? value_at(j, found.since) : NULL;
+	GN_CLEANUP(gn_free_p) char *value = found.outcome <= AGREED ? value_at(s, found.since) : NULL;
 
 	return gn_db_execute(db, "INSERT INTO agreement VALUES(?, ?, ?, ?, ?)",
 			     GN_ROW(fault, name, outcome,
@@ -356,78 +370,71 @@ static int compare_moments(const void *pa, const void *pb)
 	return a->t != b->t ? (a->t > b->t) - (a->t < b->t) : (a->fault > b->fault) - (a->fault < b->fault);
 }
 
-static void list_moments(struct judge *j)
+static void list_moments(struct sweep *s)
 {
-	const struct gn_recorded_faults *f = j->h->faults;
+	const struct gn_recorded_faults *f = s->h->faults;
 
-	j->moments = gn_alloc(2 * f->n, sizeof(*j->moments));
+	s->moments = gn_alloc(2 * f->n, sizeof(*s->moments));
 	for (const struct gn_recorded_fault *x = f->all; x < f->all + f->n; x++) {
-		const bool remote = is_remote(j->h, x);
+		const bool remote = is_remote(s->h, x);
 
-		if (x->begin < 0 || x->begin > j->h->end)
+		if (x->begin < 0 || x->begin > s->h->end)
 			continue;
-		j->moments[j->n_moments++] = (struct moment){ x->begin, x->id, false, remote,
+		s->moments[s->n_moments++] = (struct moment){ x->begin, x->id, false, remote,
 							      gn_fault_is_covered(f, x, x->begin) };
-		if (x->end > x->begin && x->end <= j->h->end)
-			j->moments[j->n_moments++] = (struct moment){ x->end, x->id, true, remote,
+		if (x->end > x->begin && x->end <= s->h->end)
+			s->moments[s->n_moments++] = (struct moment){ x->end, x->id, true, remote,
 								      gn_fault_is_covered(f, x, x->end) };
 	}
-	qsort(j->moments, j->n_moments, sizeof(*j->moments), compare_moments);
+	qsort(s->moments, s->n_moments, sizeof(*s->moments), compare_moments);
 }
 
-static bool ends_with_run(const struct judge *j, const struct moment *m)
+static bool ends_with_run(const struct sweep *s, const struct moment *m)
 {
-	return m->is_end && m->t >= j->h->end - SIMULTANEOUS;
+	return m->is_end && m->t >= s->h->end - SIMULTANEOUS;
 }
 
 int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err)
 {
-	GN_CLEANUP(judge_done) struct judge j = { .h = h };
+	GN_CLEANUP(sweep_done) struct sweep s = { .h = h };
 
-	list_moments(&j);
-	int r = j.n_moments ? judge_init(db, &j, err) : 0;
+	list_moments(&s);
+	int r = s.n_moments ? sweep_init(db, &s, err) : 0;
 
-	for (size_t i = 0; !r && i < j.n_moments; i++)
-		if (!ends_with_run(&j, &j.moments[i]))
-			r = write_moment(db, &j, &j.moments[i], err);
+	for (size_t i = 0; !r && i < s.n_moments; i++)
+		if (!ends_with_run(&s, &s.moments[i]))
+			r = write_moment(db, &s, &s.moments[i], err);
 	return r;
 }
 
 int gn_time_to_agree(sqlite3 *db, const struct gn_state_history *h, int64_t settled, int64_t *longest,
 		     struct gn_err *err)
 {
-	GN_CLEANUP(judge_done) struct judge j = { .h = h };
+	GN_CLEANUP(sweep_done) struct sweep s = { .h = h };
 
-	list_moments(&j);
-	const int r = judge_init(db, &j, err);
+	list_moments(&s);
+	const int r = sweep_init(db, &s, err);
 
-	for (size_t i = 0; !r && i < j.n_moments; i++)
-		if (!ends_with_run(&j, &j.moments[i]))
-			*longest = GN_MAX(*longest, follow(&j, &j.moments[i], settled).after);
+	for (size_t i = 0; !r && i < s.n_moments; i++)
+		if (!ends_with_run(&s, &s.moments[i]))
+			*longest = GN_MAX(*longest, follow(&s, &s.moments[i], settled).after);
 	return r;
 }
 
 /* ---- the end of the run ---- */
 
-int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
-		       struct gn_err *err)
+int gn_final_agreement_read(sqlite3 *db, const struct gn_state_history *h, struct gn_final_agreement *ret,
+			    struct gn_err *err)
 {
-	GN_CLEANUP(judge_done) struct judge j = { .h = h };
-	const int r = judge_init(db, &j, err);
-	bool had_value = false, divided = false;
+	GN_CLEANUP(sweep_done) struct sweep s = { .h = h };
+	const int r = sweep_init(db, &s, err);
 
-	if (r || j.last.outcome == GN_CHECK_PASSED ||
-	    gn_is_brief(j.episodes[j.n_episodes - 1].begin, h->end, since))
-		return r;
+	*ret = (struct gn_final_agreement){ s.last,
+					    .since = s.n_episodes ? s.episodes[s.n_episodes - 1].begin : 0 };
 	for (size_t i = 0; i < h->n; i++) {
-		had_value |= h->nodes[i].had_value;
-		divided |= !j.nodes[i].counts && gn_state_before(&h->nodes[i], h->end + 1)->is_running;
+		ret->had_value |= h->nodes[i].had_value;
+		ret->is_divided |=
+			!s.nodes[i].counts && gn_state_before(&h->nodes[i], h->end + 1)->is_running;
 	}
-	if (!had_value)
-		gn_judge(ret, GN_CHECK_UNJUDGED, "the state %s never had a value", h->name);
-	else if (divided)
-		gn_judge(ret, GN_CHECK_UNJUDGED, "the network is still divided at the end");
-	else
-		gn_judge(ret, j.last.outcome, "%s", gn_judgment_cause(j.last.why));
-	return 0;
+	return r;
 }

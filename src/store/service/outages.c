@@ -5,7 +5,7 @@
  * timeout, and would shorten every longer stall by the timeout, because the requests that are still waiting
  * at its end succeed.
  *
- * The tolerances in this file keep the summary readable. metrics/evidence.c decides whether a check passes.
+ * The tolerances in this file keep the summary readable. judge/bounds.c decides whether a check passes.
  */
 #include "store/service/outages.h"
 

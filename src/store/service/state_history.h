@@ -3,7 +3,6 @@
  * such as those of agreement.c and leadership.c. Times are in ns since the start of the run. */
 #pragma once
 
-#include "store/judgment.h"
 #include "store/service/faults.h"
 
 struct gn_state_change {
@@ -58,9 +57,21 @@ int gn_derive_agreement(sqlite3 *db, const struct gn_state_history *h, struct gn
 int gn_time_to_agree(sqlite3 *db, const struct gn_state_history *h, int64_t settled, int64_t *longest,
 		     struct gn_err *err);
 
-/* Add to @ret whether the nodes agree on the state @h in the final stretch, which begins at @since. */
-int gn_judge_agreement(sqlite3 *db, const struct gn_state_history *h, int64_t since, struct gn_judgment *ret,
-		       struct gn_err *err);
+/* Whether the nodes agree at one instant. */
+struct gn_agreement {
+	enum gn_agreement_degree { GN_NODES_AGREE, GN_NODES_MAY_DISAGREE, GN_NODES_DISAGREE } degree;
+	char why[512];
+};
+
+struct gn_final_agreement {
+	struct gn_agreement last;
+	int64_t since;	 /* when the latest period without agreement began */
+	bool had_value;	 /* in any node, at any time */
+	bool is_divided; /* a running node is outside the largest part of the network */
+};
+
+int gn_final_agreement_read(sqlite3 *db, const struct gn_state_history *h, struct gn_final_agreement *ret,
+			    struct gn_err *err);
 
 /* Insert the rows of the table `leadership` for the role @h. */
 int gn_derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct gn_err *err);

@@ -8,14 +8,14 @@
 #include <sched.h>
 #include <sys/stat.h>
 
+#include "live/node/container/container.h"
+#include "live/phases/emulation.h"
 #include "report/format.h"
-#include "util/time.h"
+#include "util/mount.h"
 #include "util/observer.h"
 #include "util/proc.h"
 #include "util/spawn.h"
-#include "util/mount.h"
-#include "live/phases/emulation.h"
-#include "live/node/container/container.h"
+#include "util/time.h"
 
 #define SYSROOT "/dev/shm" /* in the mount namespace of gdb */
 

@@ -10,17 +10,17 @@
 
 #include "config/units.h"
 #include "live/features/virtual_time/snapshot.h"
+#include "live/features/virtual_time/stacks.h"
 #include "live/phases/emulation.h"
 #include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
 #include "report/format.h"
+#include "store/directory.h"
 #include "store/gaps.h"
 #include "topo/check.h"
+#include "util/observer.h"
 #include "util/printable.h"
 #include "util/proc.h"
-#include "live/features/virtual_time/stacks.h"
-#include "store/directory.h"
-#include "util/observer.h"
 #include "util/sysctl.h"
 
 #define DEFAULT_DATE 1893456000 /* 2030-01-01, after the times of the machine's files */

@@ -42,12 +42,12 @@ static struct gn_topology *load(const char *links)
 }
 
 /* Return the verdict for @samples datagrams that each take @more than the configured delay. */
-static struct gn_judgement judge_some(const struct gn_topology *t, double more, bool change, uint32_t samples,
-				      uint64_t seed)
+static struct gn_fidelity_verdict judge_some(const struct gn_topology *t, double more, bool change,
+					     uint32_t samples, uint64_t seed)
 {
 	struct gn_delays d;
 	struct gn_measures f;
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 	struct gn_rand random;
 
 	gn_rand_init(&random, seed, GN_RAND_NETEM, 0);
@@ -77,7 +77,7 @@ static struct gn_judgement judge_some(const struct gn_topology *t, double more, 
 	return j;
 }
 
-static struct gn_judgement judge(const struct gn_topology *t, double more, bool change)
+static struct gn_fidelity_verdict judge(const struct gn_topology *t, double more, bool change)
 {
 	return judge_some(t, more, change, SAMPLES, 7);
 }
@@ -113,7 +113,7 @@ static void links_are_compared(void **state GN_UNUSED)
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
 		struct gn_topology *t = load(cases[i].links);
-		const struct gn_judgement j = judge(t, cases[i].more * GN_MSEC, false);
+		const struct gn_fidelity_verdict j = judge(t, cases[i].more * GN_MSEC, false);
 
 		printf("# %s# and %.1f ms: %s\n", cases[i].links, cases[i].more, j.reason);
 		assert_int_equal(j.of[GN_MEASURE_DELAY_ERROR_MEDIAN].grade, cases[i].median);
@@ -131,7 +131,7 @@ static void chance_is_no_error(void **state GN_UNUSED)
 
 	for (uint64_t seed = 0; seed < 50; seed++)
 		for (uint32_t n = 20; n <= 2000; n *= 10) {
-			const struct gn_judgement j = judge_some(t, 0, false, n, seed);
+			const struct gn_fidelity_verdict j = judge_some(t, 0, false, n, seed);
 
 			if (j.grade != GN_VALID)
 				fail_msg("%u samples, seed %d: %s", n, (int)seed, j.reason);
@@ -160,7 +160,7 @@ static void streams_have_only_a_minimum(void **state GN_UNUSED)
 static void each_datagram_counts_once(void **state GN_UNUSED)
 {
 	struct gn_topology *t = load("- {between: [n, lan], delay: 1ms}\n- {between: [far, lan]}\n");
-	const struct gn_judgement j = judge(t, 0, false);
+	const struct gn_fidelity_verdict j = judge(t, 0, false);
 
 	assert_int_equal((int)j.of[GN_MEASURE_DELAY_SAMPLES].value, SAMPLES);
 	assert_true(j.of[GN_MEASURE_DELAY_ERROR_MEDIAN].value < 20.0 * GN_USEC);
@@ -171,7 +171,7 @@ static void each_datagram_counts_once(void **state GN_UNUSED)
 static void changed_links_are_excluded(void **state GN_UNUSED)
 {
 	struct gn_topology *t = load("- {between: [n, lan], delay: 1ms}\n- {between: [far, lan]}\n");
-	const struct gn_judgement j = judge(t, 0, true);
+	const struct gn_fidelity_verdict j = judge(t, 0, true);
 
 	assert_in_range((int)j.of[GN_MEASURE_DELAY_SAMPLES].value, 1500 + 120, 1500 + 126);
 	gn_topology_free(t);

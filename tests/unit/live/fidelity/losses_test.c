@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 /* The command layer is not linked, because it contains main(). */
-#include "live/fidelity/verdict.c"
-#include "live/fidelity/losses.c"
 #include "link/netem.h"
+#include "live/fidelity/losses.c"
+#include "live/fidelity/verdict.c"
 
 enum { LINKS = 50 };
 
@@ -45,8 +45,8 @@ static struct gn_qdisc_counters pass(const struct gn_shape *s, uint32_t packets,
 }
 
 /* Return the verdict for links that are configured as @configured but behave as @done. */
-static struct gn_judgement judge(struct gn_shape configured, struct gn_shape done, uint32_t packets,
-				 uint64_t seed)
+static struct gn_fidelity_verdict judge(struct gn_shape configured, struct gn_shape done, uint32_t packets,
+					uint64_t seed)
 {
 	struct gn_shape shapes[LINKS][2];
 	struct gn_link links[LINKS];
@@ -54,7 +54,7 @@ static struct gn_judgement judge(struct gn_shape configured, struct gn_shape don
 	const struct gn_topology t = { .links = links, .n_links = LINKS };
 	const struct gn_losses l = { .topology = &t, .directions = counters };
 	struct gn_measures f;
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 	struct gn_rand r;
 
 	gn_rand_init(&r, seed, GN_RAND_NETEM, 0);
@@ -91,7 +91,7 @@ static void chance_is_no_deviation(void **state GN_UNUSED)
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
 		for (uint64_t seed = 0; seed < 50; seed++) {
 			const struct gn_shape s = with(cases[i].shape);
-			const struct gn_judgement j = judge(s, s, 200, seed);
+			const struct gn_fidelity_verdict j = judge(s, s, 200, seed);
 
 			if (j.grade != GN_VALID)
 				fail_msg("%s, seed %d: %s", cases[i].what, (int)seed, j.reason);
@@ -102,7 +102,8 @@ static void chance_is_no_deviation(void **state GN_UNUSED)
 static void wrong_loss_is_detected(void **state GN_UNUSED)
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
-		const struct gn_judgement j = judge(with(cases[i].shape), with(cases[i].other), 200, 1);
+		const struct gn_fidelity_verdict j =
+			judge(with(cases[i].shape), with(cases[i].other), 200, 1);
 
 		/* The size of the deviation decides between suspect and invalid. */
 		if (j.of[GN_MEASURE_LOSS_DEVIATION].grade == GN_VALID)
@@ -143,7 +144,7 @@ static void inconclusive_data_is_valid(void **state GN_UNUSED)
 	const struct gn_losses l = { .topology = &t, .directions = counters };
 	const gn_time changed[2] = { GN_NEVER, 5 };
 	struct gn_measures f;
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 
 	gn_measures_init(&f, GN_SEC);
 	gn_losses_compare(&l, changed, &f);
@@ -182,7 +183,7 @@ static void loss_outside_links_is_detected(void **state GN_UNUSED)
 				       .cut = 20,
 				       .fields_set = rows[i].fields_set };
 		struct gn_measures f;
-		struct gn_judgement j;
+		struct gn_fidelity_verdict j;
 
 		gn_measures_init(&f, GN_SEC);
 		gn_losses_explain(&l, 10000, rows[i].missing, &f);

@@ -33,7 +33,7 @@ static struct gn_measures idle(void)
 static void good_measures_are_valid(void **state GN_UNUSED)
 {
 	const struct gn_measures f = idle();
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 
 	gn_fidelity_judge(&f, &j);
 	assert_int_equal(j.grade, GN_VALID);
@@ -47,7 +47,7 @@ static void good_measures_are_valid(void **state GN_UNUSED)
 static void unknown_measures_are_valid(void **state GN_UNUSED)
 {
 	struct gn_measures f;
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 
 	gn_measures_init(&f, 200 * GN_MSEC);
 	gn_fidelity_judge(&f, &j);
@@ -98,7 +98,7 @@ static void each_measure_has_its_verdict(void **state GN_UNUSED)
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
 		struct gn_measures f = idle();
-		struct gn_judgement j;
+		struct gn_fidelity_verdict j;
 
 		f.of[cases[i].measure].value = cases[i].value;
 		gn_fidelity_judge(&f, &j);
@@ -112,7 +112,7 @@ static void each_measure_has_its_verdict(void **state GN_UNUSED)
 static void all_reasons_are_given(void **state GN_UNUSED)
 {
 	struct gn_measures f = idle();
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 
 	f.of[GN_MEASURE_SOCKET_DROPS].value = 7;
 	f.of[GN_MEASURE_TIMER_LATENESS_NODE] = (struct gn_measure){ .value = 20.0 * GN_MSEC, .detail = "n3" };
@@ -129,7 +129,7 @@ static void all_reasons_are_given(void **state GN_UNUSED)
 static void chance_is_allowed_for(void **state GN_UNUSED)
 {
 	struct gn_measures f = idle();
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 
 	f.of[GN_MEASURE_CPU_STEAL] = (struct gn_measure){ .value = 0.07, .allowance = 0.03 };
 	gn_fidelity_judge(&f, &j);
@@ -142,7 +142,7 @@ static void chance_is_allowed_for(void **state GN_UNUSED)
 static void longest_reason_fits(void **state GN_UNUSED)
 {
 	struct gn_measures f;
-	struct gn_judgement j;
+	struct gn_fidelity_verdict j;
 	char name[64];
 
 	memset(name, 'n', sizeof(name) - 1);

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "live/checks/bounds.h"
+#include "judge/judge.h"
+#include "judge/steps.h"
 #include "metrics/derive.h"
-#include "metrics/evidence.h"
 #include "store/schema.h"
 #include "store/service/outages.h"
 #include "util/rand.h"
@@ -392,14 +392,12 @@ static enum gn_check_outcome outcome_of(enum gn_metric_id metric, double limit, 
 {
 	sqlite3 *db = derive(r);
 	const struct gn_check_kind kind = { GN_CLAIM_BOUND, .metric = metric, .phrase = "" };
-	enum gn_check_outcome outcome;
-	struct gn_err why;
+	const struct gn_check c = { &kind, .bound = limit * MS };
+	struct gn_judgment j;
 
-	assert_int_equal(gn_check_judge_record(NULL, &(struct gn_check){ &kind, .bound = limit * MS }, db,
-					       &outcome, &why, NULL),
-			 0);
+	assert_int_equal(gn_judge_check(NULL, &c, db, GN_AS_EXECUTED, &j, NULL), 0);
 	sqlite3_close(db);
-	return outcome;
+	return j.outcome;
 }
 
 /* The check passes with the limit @worst, fails below @best, and is unjudged between the two. */
@@ -507,10 +505,10 @@ static void a_service_that_answers_now_and_then_has_not_recovered(void **state G
 	for (int rare = 0; rare < 2; rare++) {
 		sqlite3 *db = make_run(rare ? "t > 20000 AND t % 800 = 0" : "t > 20000 AND t % 800 != 0",
 				       "(10000, 20000, 'kill')");
-		struct gn_judgment j = { 0 };
+		struct gn_evidence e = { 0 };
 
-		assert_int_equal(gn_judge_clients(db, NULL, &j, NULL), 0);
-		assert_int_equal(j.outcome, rare ? GN_CHECK_UNJUDGED : GN_CHECK_FAILED);
+		assert_int_equal(gn_examine_clients(db, &(struct gn_check){ 0 }, &e, NULL), 0);
+		assert_int_equal(gn_decide(&e).outcome, rare ? GN_CHECK_UNJUDGED : GN_CHECK_FAILED);
 		sqlite3_close(db);
 	}
 }

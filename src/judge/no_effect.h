@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Detects the actions of a live run or a simulation that did nothing, such as a cut that dropped no packet,
- * and records them in the tables `no_effect` and `gap`. */
+ * and records them in the tables `no_effect` and `gap`. An entry of the schedule is idle only if none of its
+ * faults has met anything, in any node or repetition. */
 #pragma once
 
+#include "judge/judgment.h"
 #include "link/pair_rules.h"
 #include "store/gaps.h"
 #include "topo/schedule/active_faults.h"
@@ -30,7 +32,7 @@ struct gn_futile_action {
 struct gn_no_effect_log {
 	const struct gn_topology *t;
 	struct gn_store *store;
-	struct gn_err missed; /* describes the first scheduled fault that did not happen, or is empty */
+	struct gn_note missed;	      /* the first scheduled fault that did not happen */
 	struct gn_timed_action *cuts; /* the cuts, partitions and port faults without a packet so far */
 	size_t n_cuts, cap_cuts;
 	uint64_t drops, rule_hits[GN_RULE_COUNTERS]; /* at the last gn_no_effect_count_drops() */
@@ -83,3 +85,21 @@ void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_
  */
 void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_active_faults *active,
 			      uint64_t drops, const uint64_t *rule_hits);
+
+/* A fault on the network of a live run, with the packets that the shaper has counted for it. */
+struct gn_counted_fault {
+	struct gn_timed_action began;
+	uint32_t plan;	/* identifies a manual entry */
+	bool is_masked; /* a fault that was due at the same time has overridden it */
+	bool is_counted;
+	uint64_t met;
+	/* The transfers through published ports into any node, and into one that the fault concerns. */
+	uint64_t bypassing, bypassing_own;
+};
+
+/* At the end of the run, record the gaps of those that were masked, idle or bypassed. */
+void gn_no_effect_examine_counts(struct gn_no_effect_log *log, const struct gn_counted_fault *all, size_t n);
+
+/* An idle fault on the network draws only a warning. If all faults that are related to the clients of a
+ * finished run were idle, let their gaps prevent a pass. Return: 0 or -Exxx. */
+int gn_no_effect_escalate(sqlite3 *db, struct gn_err *err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "metrics/observation.h"
+#include "judge/observation.h"
 
 const char *const gn_access_names[GN_ACCESSES] = { "request", "read", "write", "cas" };
 
@@ -85,7 +85,23 @@ int64_t gn_find_unseen_crash(const struct gn_observation *o)
 	return 0;
 }
 
-const char gn_hanging_polls[] =
-	"SELECT printf('a poll of %s went unanswered from %.3f s; give the state a shorter timeout', n.name, sent / 1e9)"
-	" FROM (SELECT *, max(t_ns + ifnull(interval_ns, 0), 0) AS sent FROM slow_poll JOIN state_source USING (node, name)) AS p"
-	" JOIN node AS n ON id = node WHERE (?1 IS NULL OR p.name = ?1) AND until_ns > ?2 AND until_ns + ?4 - sent > ?3";
+/* A row of slow_poll begins one interval before its poll, and ends up to GN_SLOW_POLL before the answer. */
+int gn_find_hanging_poll(sqlite3 *db, const char *name, int64_t after, struct gn_note *ret,
+			 struct gn_err *err)
+{
+	static const char polls[] =
+		"SELECT (SELECT name FROM node WHERE id = node), t_ns, interval_ns, until_ns"
+		" FROM slow_poll JOIN state_source USING (node, name) WHERE " GN_NAMED;
+	int r = 0;
+
+	GN_EACH_ROW (q, db, polls, GN_ROW(gn_text(name)), r, err) {
+		const int64_t sent = GN_MAX(gn_time_column(q, 1) + gn_time_column(q, 2), (int64_t)0);
+		const int64_t until = gn_time_column(q, 3);
+
+		if (until > after && until + (int64_t)GN_SLOW_POLL - sent > GN_BRIEF)
+			gn_note(ret,
+				"a poll of %s went unanswered from %.3f s; give the state a shorter timeout",
+				gn_db_string(q, 0), gn_in_seconds(sent));
+	}
+	return r;
+}

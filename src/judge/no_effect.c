@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-#include "store/no_effect.h"
+#include "judge/no_effect.h"
 
 #include <string.h>
 
+#include "store/service/faults.h"
 #include "topo/load/warnings.h"
 #include "topo/schedule/components.h"
 #include "topo/schedule/selectors.h"
 
-enum { EXECUTED = 1 << 0, UNREACHED = 1 << 1, HAS_HIT = 1 << 2 };
+enum { EXECUTED = 1 << 0, UNREACHED = 1 << 1, HAS_HIT = 1 << 2, MAY_HAVE_MET_PACKETS = 1 << 3 };
 
 #define FIRST_MANUAL (UINT32_C(1) << 31)
 
@@ -29,12 +30,8 @@ static bool is_requested(const struct gn_action *a)
 	return a->entry && !a->ends;
 }
 
-uint32_t gn_no_effect_entry(struct gn_no_effect_log *log, const struct gn_action *a, bool is_manual)
+static uint32_t manual_entry(struct gn_no_effect_log *log, uint64_t hash)
 {
-	if (!is_manual || !log->t->until_command)
-		return is_manual ? 0 : a->entry;
-	const uint64_t hash = gn_hash_bytes(gn_hash_bytes(a->what, a->target, strlen(a->target)), a->detail,
-					    strlen(a->detail));
 	uint32_t i = 0;
 
 	while (i < log->n_manual && log->manual[i].hash != hash)
@@ -43,6 +40,14 @@ uint32_t gn_no_effect_entry(struct gn_no_effect_log *log, const struct gn_action
 		*GN_APPEND(log->manual, log->n_manual, log->cap_manual) =
 			(struct gn_manual_fault){ .hash = hash };
 	return FIRST_MANUAL + i;
+}
+
+uint32_t gn_no_effect_entry(struct gn_no_effect_log *log, const struct gn_action *a, bool is_manual)
+{
+	if (!is_manual || !log->t->until_command)
+		return is_manual ? 0 : a->entry;
+	return manual_entry(log, gn_hash_bytes(gn_hash_bytes(a->what, a->target, strlen(a->target)),
+					       a->detail, strlen(a->detail)));
 }
 
 static uint8_t *progress_of(struct gn_no_effect_log *log, uint32_t entry)
@@ -67,8 +72,8 @@ void gn_no_effect_record(struct gn_no_effect_log *log, struct gn_futile_action a
 		(a.kind == GN_GAP_MISSED_FAULT ? entry : a.entry) && a.reason != gn_live_only_reason;
 	struct gn_gap gap = { was_due ? a.kind : GN_GAP_FUTILE_ACTION, a.t, a.node, subject, problem, entry };
 
-	if (gap.kind == GN_GAP_MISSED_FAULT && !*log->missed.text)
-		gn_fail(&log->missed, 0, "%s at %.2f s %s", subject, (double)a.t / GN_SEC, problem);
+	if (gap.kind == GN_GAP_MISSED_FAULT)
+		gn_note(&log->missed, "%s at %.2f s %s", subject, (double)a.t / GN_SEC, problem);
 	if (!log->store)
 		return;
 	gn_store_row(log->store, GN_TABLE_NO_EFFECT,
@@ -246,4 +251,108 @@ void gn_no_effect_count_drops(struct gn_no_effect_log *log, const struct gn_acti
 		memcpy(log->rule_hits, rule_hits, sizeof(log->rule_hits));
 	if (!active)
 		gn_no_effect_conclude(log, GN_GAP_IDLE_PORT_FAULT);
+}
+
+/* ---- the counts of a live run ---- */
+
+/* Return whether @a gives links or paths the values that the topology has for them. */
+static bool restores_shapes(const struct gn_topology *t, const struct gn_action *a)
+{
+	bool restores = a->what == GN_ACTION_SET && !a->rule;
+
+	for (uint32_t i = 0; restores && i < gn_action_places(a); i++) {
+		const uint32_t place = gn_action_place(a, i);
+		const struct gn_shape planned =
+			gn_is_pairwise(t) ? gn_pair_shape_at(t, place) : t->links[place / 2].shape[place % 2];
+
+		restores = gn_shape_equal(&planned, &a->values[a->n_targets ? i : 0], a->fields);
+	}
+	return restores;
+}
+
+static uint8_t *progress_of_counted(struct gn_no_effect_log *log, const struct gn_counted_fault *f)
+{
+	const uint32_t entry = f->began.action->entry;
+
+	return progress_of(log, f->began.manual ? manual_entry(log, (uint64_t)f->plan << 32 | entry) : entry);
+}
+
+/* A host sends nothing to a link without a carrier, so such a fault can bite without a packet. */
+static void examine_count(struct gn_no_effect_log *log, const struct gn_counted_fault *f)
+{
+	const struct gn_action *a = f->began.action;
+
+	if (gn_verb_is_on_nodes(a->what) || restores_shapes(log->t, a))
+		return;
+	const bool has_hit = *progress_of_counted(log, f) & MAY_HAVE_MET_PACKETS;
+	const bool unplugs = a->what == GN_ACTION_DOWN && a->value;
+	const bool is_idle = (!unplugs || f->bypassing_own) && !f->met && !has_hit;
+	const bool is_reported = a->rule ? a->rule->port : !!a->sides; /* by gn_no_effect_count_drops() */
+	GN_CLEANUP(gn_free_p)
+	char *subject = gn_format("%s %s", gn_action_name(a->what), *a->target ? a->target : a->detail);
+	struct gn_gap gap = {
+		.t = f->began.t, .node = GN_NONE, .subject = subject, .entry = f->began.manual ? 0 : a->entry
+	};
+
+	if (f->is_masked && !has_hit)
+		gap.kind = GN_GAP_MASKED_FAULT;
+	else if (!f->is_counted)
+		return;
+	else if (is_idle && f->bypassing)
+		gap.kind = GN_GAP_BYPASSED_FAULT;
+	else if (f->bypassing_own)
+		gap.kind = GN_GAP_BYPASSING_REQUESTS;
+	else if (is_idle && !is_reported)
+		gap.kind = GN_GAP_IDLE_NETWORK_FAULT;
+	else
+		return;
+	gn_store_gap(log->store, gap);
+}
+
+void gn_no_effect_examine_counts(struct gn_no_effect_log *log, const struct gn_counted_fault *all, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (!all[i].is_masked && (!all[i].is_counted || all[i].met))
+			*progress_of_counted(log, &all[i]) |= MAY_HAVE_MET_PACKETS;
+	for (size_t i = 0; i < n; i++)
+		examine_count(log, &all[i]);
+}
+
+/* ---- a run whose faults were all idle ---- */
+
+static bool warns_of(const struct gn_recorded_gap *gap, const struct gn_recorded_fault *x)
+{
+	return gap->entry && gap->t == x->begin &&
+	       (gap->kind == GN_GAP_IDLE_NETWORK_FAULT || gap->kind == GN_GAP_FUTILE_ACTION);
+}
+
+static bool was_idle(sqlite3 *db, const struct gn_recorded_gaps *gaps, const struct gn_recorded_fault *x)
+{
+	for (size_t i = 0; i < gaps->n; i++)
+		if (warns_of(&gaps->all[i], x))
+			return gn_db_number(db, "SELECT met = 0 FROM fault_packets WHERE fault = ?",
+					    GN_ROW(gn_integer(x->id)));
+	return false;
+}
+
+int gn_no_effect_escalate(sqlite3 *db, struct gn_err *err)
+{
+	static const char escalate[] =
+		"UPDATE gap SET hides = 'records', remedy = ifnull(remedy, 'check its nodes') WHERE rowid = ?";
+	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
+	GN_CLEANUP(gn_recorded_gaps_done) struct gn_recorded_gaps gaps = { 0 };
+
+	if (!gn_db_number(db, "SELECT 1 FROM client", GN_NO_ARGS))
+		return 0;
+	int r = gn_recorded_gaps_read(db, &gaps, err) ?: gn_recorded_faults_read(db, &f, err);
+
+	r = r ?: gn_faults_select(db, &f, GN_OF_CLIENTS("1"), GN_NULL, err);
+	for (size_t i = 0; i < f.n; i++)
+		if (!was_idle(db, &gaps, &f.all[i]))
+			return r;
+	for (size_t i = 0; i < f.n; i++)
+		for (size_t k = 0; !r && k < gaps.n; k++)
+			if (warns_of(&gaps.all[k], &f.all[i]))
+				r = gn_db_execute(db, escalate, GN_ROW(gn_integer(gaps.all[k].row)), err);
+	return r;
 }

@@ -4,11 +4,9 @@
  * some instant between its start and its reply. The worst values follow from that fact. A tolerance of the
  * estimates can lower a best value, and so keep a check from failing, but it cannot shorten the time for
  * which there is no proof. */
-#include "metrics/evidence.h"
-
 #include <stdarg.h>
 
-#include "metrics/observation.h"
+#include "judge/observation.h"
 #include "store/service/state_history.h"
 
 enum {
@@ -53,12 +51,12 @@ static void doubt_absence(const struct gn_observation *o)
 
 		if (misses_start ||
 		    (t != INT64_MAX && (t < first || t > last + c->interval + GN_FAULT_SLACK)))
-			widen(o->result, INFINITY, "the client %s had %s at %s%s; %s", c->name,
+			widen(o->bounds, INFINITY, "the client %s had %s at %s%s; %s", c->name,
 			      t < first ? "not started" : "stopped", misses_start ? "" : "the end of ",
 			      x->title, t < first ? "let it begin before that" : gn_remedy_for_stop(o));
 	}
 	if (crash)
-		widen(o->result, INFINITY, GN_UNSEEN_CRASH, c->name, gn_in_seconds(crash),
+		widen(o->bounds, INFINITY, GN_UNSEEN_CRASH, c->name, gn_in_seconds(crash),
 		      gn_remedy_for_stop(o));
 }
 
@@ -66,7 +64,7 @@ static int bound_clients(sqlite3 *db, const struct gn_check *c, int64_t wait,
 			 int (*examine)(const struct gn_observation *), struct gn_bounds *b,
 			 struct gn_err *err)
 {
-	GN_CLEANUP(gn_observation_done) struct gn_observation o = { .db = db, .check = c, .result = b };
+	GN_CLEANUP(gn_observation_done) struct gn_observation o = { .db = db, .check = c, .bounds = b };
 
 	return gn_observe(&o, wait, examine, err);
 }
@@ -125,7 +123,7 @@ static void bound_longest(const struct gn_observation *o)
 		const struct gn_past_request *last = gn_last_request_of(c, access);
 
 		if (c->needs[access] && (!last || last->outcome != GN_PAST_OK))
-			widen(o->result, INFINITY, "the last %s of the client %s did not succeed; %s",
+			widen(o->bounds, INFINITY, "the last %s of the client %s did not succeed; %s",
 			      gn_access_names[access], c->name, gn_remedy_for_stop(o));
 	}
 	for (size_t i = 0; i <= c->n; i++) {
@@ -134,7 +132,7 @@ static void bound_longest(const struct gn_observation *o)
 		if (p.until - p.from > longest.until - longest.from)
 			longest = p;
 	}
-	widen(o->result, (double)(longest.until - longest.from),
+	widen(o->bounds, (double)(longest.until - longest.from),
 	      "the client %s cannot rule out an outage of %.3f s after %.3f s; %s", c->name,
 	      gn_in_seconds(longest.until - longest.from), gn_in_seconds(GN_MAX(longest.from, start)),
 	      remedy_for(c, GN_MIN(longest.until - longest.from, (int64_t)o->check->bound)));
@@ -167,7 +165,7 @@ static int64_t certain_part(const struct gn_observation *o, const struct gn_paus
 
 static int examine_outage(const struct gn_observation *o)
 {
-	struct gn_bounds *b = o->result;
+	struct gn_bounds *b = o->bounds;
 
 	for (size_t i = 0; i < o->pauses.n; i++)
 		b->best = fmax(b->best, (double)certain_part(o, &o->pauses.all[i], false));
@@ -175,7 +173,7 @@ static int examine_outage(const struct gn_observation *o)
 	return 0;
 }
 
-int gn_bound_outage(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+static int bound_outage(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	b->best = 0;
 	return bound_clients(db, c, INT64_MAX, examine_outage, b, err);
@@ -205,7 +203,7 @@ static int examine_downtime(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	GN_CLEANUP(gn_free_p) struct period *all = malloc((o->pauses.n + o->faults.n + 2) * sizeof(*all));
-	struct gn_bounds *b = o->result;
+	struct gn_bounds *b = o->bounds;
 	int64_t least = 0, most = 0, excused = 0, counted = INT64_MIN, periods = 0;
 	size_t n = 0;
 
@@ -242,7 +240,7 @@ static int examine_downtime(const struct gn_observation *o)
 	return 0;
 }
 
-int gn_bound_downtime(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+static int bound_downtime(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	b->best = 0;
 	return bound_clients(db, c, (int64_t)c->bound / WAIT_DIVISOR, examine_downtime, b, err);
@@ -272,7 +270,7 @@ static void doubt_silence(const struct gn_observation *o)
 	const int64_t last = o->c->requests[o->c->n - 1].ended;
 
 	if (!o->c->interval && last < gn_final_stretch(gn_last_change(&o->faults, o->end), o->end))
-		widen(o->result, INFINITY, GN_SILENT_CLIENT, o->c->name, gn_in_seconds(last));
+		widen(o->bounds, INFINITY, GN_SILENT_CLIENT, o->c->name, gn_in_seconds(last));
 }
 
 static int doubt_few(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
@@ -281,11 +279,12 @@ static int doubt_few(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 
 	GN_EACH_ROW (q, db,
 		     "SELECT name, sum(requests) FROM client_total JOIN client ON id = client"
-		     " WHERE ?1 IS NULL OR name = ?1 GROUP BY name HAVING sum(requests) < ?2",
-		     GN_ROW(gn_text(c->subject), gn_integer(FEW_REQUESTS)), r, err)
-		widen(b, INFINITY,
-		      "the client %s finished only %d of the %d requests that are needed; raise its rate",
-		      gn_db_string(q, 0), sqlite3_column_int(q, 1), FEW_REQUESTS);
+		     " WHERE requests NOT NULL AND " GN_NAMED " GROUP BY name",
+		     GN_ROW(gn_text(c->subject)), r, err)
+		if (sqlite3_column_int64(q, 1) < FEW_REQUESTS)
+			widen(b, INFINITY,
+			      "the client %s finished only %d of the %d requests that are needed; raise its rate",
+			      gn_db_string(q, 0), sqlite3_column_int(q, 1), FEW_REQUESTS);
 	return r;
 }
 
@@ -295,7 +294,7 @@ static int examine_errors(const struct gn_observation *o)
 	const int64_t unreported = count_unreported(o);
 	const double all = (double)c->n + (double)unreported;
 	int64_t errors = 0, unknown = unreported;
-	struct gn_bounds *b = o->result;
+	struct gn_bounds *b = o->bounds;
 
 	for (size_t i = 0; i < c->n; i++) {
 		errors += gn_is_error(&c->requests[i]);
@@ -310,7 +309,7 @@ static int examine_errors(const struct gn_observation *o)
 	return 0;
 }
 
-int gn_bound_error_rate(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+static int bound_error_rate(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	b->best = 0;
 	return doubt_few(db, c, b, err) ?: bound_clients(db, c, INT64_MAX, examine_errors, b, err);
@@ -334,25 +333,25 @@ static int examine_latency(const struct gn_observation *o)
 	doubt_absence(o);
 	doubt_silence(o);
 	if (2 * rejected > c->n)
-		widen(o->result, INFINITY, "most requests of the client %s failed, and have no latency",
+		widen(o->bounds, INFINITY, "most requests of the client %s failed, and have no latency",
 		      c->name);
 	if (quick * 1000000 < (quick + slow + unanswered) * (o->check->percentile ?: GN_P99))
-		widen(o->result, INFINITY,
+		widen(o->bounds, INFINITY,
 		      "%d requests of the client %s timed out or failed late; raise its timeout, or lower the percentile",
 		      (int)unanswered, c->name);
 	return 0;
 }
 
-int gn_bound_latency(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+static int bound_latency(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	return doubt_few(db, c, b, err) ?: bound_clients(db, c, INT64_MAX, examine_latency, b, err);
 }
 
 /* ---- lost writes and states ---- */
 
-#define WRITERS "id IN (SELECT client FROM durability) AND (?1 IS NULL OR name = ?1)"
+#define WRITERS "id IN (SELECT client FROM durability) AND " GN_NAMED
 
-int gn_bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+static int bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
 	const int r = gn_recorded_faults_read(db, &f, err)
@@ -375,7 +374,7 @@ static int64_t widen_by_polls(sqlite3 *db, const char *name, double worst, struc
 	static const char sql[] =
 		"SELECT max(gap), n.name FROM (SELECT node, name, until_ns - max(t_ns, 0) AS gap FROM slow_poll"
 		"  UNION ALL SELECT node, name, interval_ns FROM state_source WHERE kind != 'healthcheck') AS p"
-		" JOIN node AS n ON id = node WHERE gap > 0 AND (?1 IS NULL OR p.name = ?1) GROUP BY NULL";
+		" JOIN node AS n ON id = node WHERE gap > 0 AND p.name = ifnull(?, p.name) GROUP BY NULL";
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_ROW(gn_text(name))) {
 		const int64_t gap = gn_time_column(q, 0) + (int64_t)GN_SLOW_POLL;
@@ -398,7 +397,7 @@ static int find_certain_time(sqlite3 *db, const struct gn_state_history *h, void
 }
 
 /* A poll sees a change late, and misses a disagreement that is shorter than the time between two answers. */
-int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
+static int bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	int64_t certain = 0;
 	const int r = gn_states_visit(db, c->subject, find_certain_time, &certain, err);
@@ -411,38 +410,62 @@ int gn_bound_agreement(sqlite3 *db, const struct gn_check *c, struct gn_bounds *
 	return r;
 }
 
-/* A split brain that returns within a second may never have ended. */
-int gn_bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
-			 struct gn_err *err GN_UNUSED)
+/* A split brain that returns within GN_BRIEF may never have ended. */
+static int bound_split_brain(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
-	static const char series[] =
-		"WITH surplus AS (SELECT *, ifnull(t_ns - lag(until_ns) OVER (PARTITION BY name ORDER BY t_ns) >= ?2, 1) AS begins"
-		"  FROM leadership WHERE leaders > expected AND (?1 IS NULL OR name = ?1))"
-		" SELECT total(until_ns - t_ns), name, min(t_ns) FROM"
-		" (SELECT *, sum(begins) OVER (PARTITION BY name ORDER BY t_ns) AS number FROM surplus) GROUP BY name, number";
+	static const char split_brains[] =
+		"SELECT name, t_ns, until_ns, lag(until_ns) OVER (PARTITION BY name ORDER BY t_ns) FROM leadership"
+		" WHERE leaders > expected AND " GN_NAMED " ORDER BY name, t_ns";
+	int64_t first = 0;
+	double total = 0;
+	int r = 0;
 
-	GN_EACH_OPTIONAL_ROW (q, db, series, GN_ROW(gn_text(c->subject), gn_integer(GN_BRIEF)))
-		widen(b, sqlite3_column_double(q, 0),
-		      "%s had too many leaders again and again after %.3f s, for %.3f s in all",
-		      gn_db_string(q, 1), gn_in_seconds(gn_time_column(q, 2)),
-		      gn_in_seconds(gn_time_column(q, 0)));
+	GN_EACH_ROW (q, db, split_brains, GN_ROW(gn_text(c->subject)), r, err) {
+		const int64_t begin = gn_time_column(q, 1), end = gn_time_column(q, 2);
+		const bool has_returned = !gn_db_is_null(q, 3) && begin - gn_time_column(q, 3) < GN_BRIEF;
+
+		first = has_returned ? first : begin;
+		total = (has_returned ? total : 0) + (double)GN_MAX(end - begin, (int64_t)0);
+		widen(b, total, "%s had too many leaders again and again after %.3f s, for %.3f s in all",
+		      gn_db_string(q, 0), gn_in_seconds(first), total / GN_SEC);
+	}
 	widen_by_polls(db, c->subject, 0, b);
-	return 0;
+	return r;
 }
 
 /* Any number of elections can hide behind a poll that hangs, or between polls that are far apart. */
-int gn_bound_elections(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
-		       struct gn_err *err GN_UNUSED)
+static int bound_elections(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
-	GN_EACH_OPTIONAL_ROW (q, db, gn_hanging_polls, GN_HANGING_AFTER(c->subject, 0))
-		widen(b, INFINITY, "%s", gn_db_string(q, 0));
-	GN_EACH_OPTIONAL_ROW (
-		q, db,
-		"SELECT name FROM state_source WHERE (?1 IS NULL OR name = ?1) AND interval_ns > ?2"
-		" AND name IN (SELECT name FROM state JOIN state_source USING (node, name) WHERE value = leader)",
-		GN_ROW(gn_text(c->subject), gn_integer(GN_BRIEF)))
-		widen(b, INFINITY,
-		      "an election can hide between two polls of %s; poll at least once a second",
-		      gn_db_string(q, 0));
-	return 0;
+	static const char roles[] =
+		"SELECT name, interval_ns FROM state_source WHERE " GN_NAMED
+		" AND name IN (SELECT name FROM state JOIN state_source USING (node, name) WHERE value = leader)";
+	struct gn_note blind = { 0 };
+	int r = gn_find_hanging_poll(db, c->subject, 0, &blind, err);
+
+	GN_EACH_ROW (q, db, roles, GN_ROW(gn_text(c->subject)), r, err)
+		if (gn_time_column(q, 1) > GN_BRIEF)
+			gn_note(&blind,
+				"an election can hide between two polls of %s; poll at least once a second",
+				gn_db_string(q, 0));
+	if (blind.exists)
+		widen(b, INFINITY, "%s", blind.text);
+	return r;
+}
+
+/* The measurement of any other metric has its own bounds. */
+static int (*const rules[GN_METRICS])(sqlite3 *, const struct gn_check *, struct gn_bounds *,
+				      struct gn_err *) = {
+	[GN_METRIC_OUTAGE] = bound_outage,	     [GN_METRIC_DOWNTIME] = bound_downtime,
+	[GN_METRIC_ERROR_RATE] = bound_error_rate,   [GN_METRIC_P99] = bound_latency,
+	[GN_METRIC_LOST_WRITES] = bound_lost_writes, [GN_METRIC_AGREEMENT] = bound_agreement,
+	[GN_METRIC_SPLIT_BRAIN] = bound_split_brain, [GN_METRIC_NEEDLESS_ELECTIONS] = bound_elections,
+};
+
+int gn_bound_metric(sqlite3 *db, const struct gn_check *c, const struct gn_measurement *estimate,
+		    struct gn_bounds *ret, struct gn_err *err)
+{
+	*ret = (struct gn_bounds){ .best = estimate->value };
+	if (*estimate->unknown)
+		widen(ret, estimate->at_most > 0 ? estimate->at_most : INFINITY, "%s", estimate->unknown);
+	return rules[c->kind->metric] ? rules[c->kind->metric](db, c, ret, err) : 0;
 }

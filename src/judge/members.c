@@ -1,16 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-#include "store/membership/final_state.h"
-
-#include <string.h>
+#include "judge/members.h"
 
 #include "topo/schedule/components.h"
-
-/* The keys in the table `meta`. A value is "passed" or the reason. */
-static const char *const keys[] = {
-	[GN_EVENTUALLY_INFORMED] = "eventually_informed",
-	[GN_EVENTUALLY_AGREED] = "eventually_agreed",
-	[GN_EVENTUALLY_READY] = "eventually_ready",
-};
 
 static const char *name_of(const struct gn_topology *t, uint32_t member, char buf[GN_NODE_NAME_MAX + 1])
 {
@@ -27,7 +18,7 @@ static bool is_judged(const struct gn_final_state *s, uint32_t member)
 /* ---- events ---- */
 
 /* Return whether the event could be judged. */
-static bool judge_event(const struct gn_final_state *s, uint32_t event, struct gn_judgment *j)
+static bool examine_event(const struct gn_final_state *s, uint32_t event, struct gn_evidence *e)
 {
 	const struct gn_topology *t = s->topology;
 	uint32_t holders = 0, n = 0, lacking[2] = { 0 };
@@ -46,29 +37,29 @@ static bool judge_event(const struct gn_final_state *s, uint32_t event, struct g
 		return false;
 	if (n > 2)
 		snprintf(others, sizeof(others), " and %u other%s", n - 2, n == 3 ? "" : "s");
-	gn_judge(j, GN_CHECK_FAILED, "event %u (from %s) did not reach %s%s%s%s", event + 1,
-		 gn_node_name(t, t->events[event].node, names[2]), name_of(t, lacking[0], names[0]),
-		 n > 2	  ? ", "
-		 : n == 2 ? " and "
-			  : "",
-		 n > 1 ? name_of(t, lacking[1], names[1]) : "", others);
+	gn_note(&e->violation, "event %u (from %s) did not reach %s%s%s%s", event + 1,
+		gn_node_name(t, t->events[event].node, names[2]), name_of(t, lacking[0], names[0]),
+		n > 2	 ? ", "
+		: n == 2 ? " and "
+			 : "",
+		n > 1 ? name_of(t, lacking[1], names[1]) : "", others);
 	return true;
 }
 
-static void judge_events(const struct gn_final_state *s, struct gn_judgment *j)
+static void examine_events(const struct gn_final_state *s, struct gn_evidence *e)
 {
 	bool any = false;
 
-	for (uint32_t e = 0; e < s->topology->n_events && j->outcome == GN_CHECK_PASSED; e++)
-		any |= judge_event(s, e, j);
+	for (uint32_t i = 0; i < s->topology->n_events && !e->violation.exists; i++)
+		any |= examine_event(s, i, e);
 	if (!any)
-		gn_judge(j, GN_CHECK_UNJUDGED, "no running member holds an event that had time to spread");
+		gn_note(&e->doubt, "no running member holds an event that had time to spread");
 }
 
 /* ---- membership ---- */
 
 /* A member that was declared dead late in the run may or may not have been about to refute that. */
-static void judge_late_deaths(const struct gn_final_state *s, struct gn_judgment *j)
+static void examine_late_deaths(const struct gn_final_state *s, struct gn_evidence *e)
 {
 	const uint32_t n = s->topology->gossip.n_members;
 	char names[2][GN_NODE_NAME_MAX + 1];
@@ -76,17 +67,16 @@ static void judge_late_deaths(const struct gn_final_state *s, struct gn_judgment
 
 	if (!gn_beliefs_find_dispute(s->beliefs, s->end - GN_MIN(s->end, GN_SEC), &observer, &subject))
 		return;
-	for (; subject < n && j->outcome == GN_CHECK_PASSED; subject++)
+	for (; subject < n && !e->doubt.exists; subject++)
 		for (observer = 0; observer < n; observer++)
 			if (gn_beliefs_of(s->beliefs, observer, subject) == GN_DEAD &&
 			    s->runs(s->context, observer) && s->runs(s->context, subject))
-				gn_judge(j, GN_CHECK_UNJUDGED,
-					 "%s considers %s dead, but only since late in the run",
-					 name_of(s->topology, observer, names[0]),
-					 name_of(s->topology, subject, names[1]));
+				gn_note(&e->doubt, "%s considers %s dead, but only since late in the run",
+					name_of(s->topology, observer, names[0]),
+					name_of(s->topology, subject, names[1]));
 }
 
-static void judge_beliefs(const struct gn_final_state *s, struct gn_judgment *j)
+static void examine_beliefs(const struct gn_final_state *s, struct gn_evidence *e)
 {
 	const gn_time stretch = (gn_time)gn_final_stretch((int64_t)s->last_fault, (int64_t)s->end);
 	char names[2][GN_NODE_NAME_MAX + 1];
@@ -95,22 +85,22 @@ static void judge_beliefs(const struct gn_final_state *s, struct gn_judgment *j)
 	while (m < s->topology->gossip.n_members && !s->runs(s->context, m))
 		m++;
 	if (m == s->topology->gossip.n_members)
-		gn_judge(j, GN_CHECK_UNJUDGED, "no member is running at the end");
+		gn_note(&e->doubt, "no member is running at the end");
 	if (!gn_beliefs_find_dispute(s->beliefs, stretch, &observer, &subject)) {
-		judge_late_deaths(s, j);
+		examine_late_deaths(s, e);
 		return;
 	}
 	const int state = gn_beliefs_of(s->beliefs, observer, subject);
 
-	gn_judge(j, GN_CHECK_FAILED, "%s %s %s%s", name_of(s->topology, observer, names[0]),
-		 state < 0		 ? "has not heard of"
-		 : state == GN_SUSPECTED ? "suspects"
-					 : "considers",
-		 name_of(s->topology, subject, names[1]),
-		 state == GN_ALIVE  ? " alive, although it has stopped"
-		 : state == GN_DEAD ? " dead, although it is running"
-		 : state == GN_LEFT ? " departed, although it is running"
-				    : ", which is running");
+	gn_note(&e->violation, "%s %s %s%s", name_of(s->topology, observer, names[0]),
+		state < 0		? "has not heard of"
+		: state == GN_SUSPECTED ? "suspects"
+					: "considers",
+		name_of(s->topology, subject, names[1]),
+		state == GN_ALIVE  ? " alive, although it has stopped"
+		: state == GN_DEAD ? " dead, although it is running"
+		: state == GN_LEFT ? " departed, although it is running"
+				   : ", which is running");
 }
 
 /* ---- both ---- */
@@ -152,53 +142,37 @@ static int is_divided(const struct gn_final_state *s)
 	return divided;
 }
 
-/* Withdraw a failure that says nothing about the protocol. */
-static int excuse(const struct gn_final_state *s, struct gn_judgment *j, struct gn_err *err)
+/* Excuse a violation that says nothing about the protocol. */
+static int excuse(const struct gn_final_state *s, struct gn_evidence *e, struct gn_err *err)
 {
-	const struct gn_judgment found = *j;
 	const int divided = is_divided(s);
 
 	if (divided < 0)
 		return gn_fail(err, divided, "out of memory");
-	if (!divided && !s->lost_records)
-		return 0;
-	*j = (struct gn_judgment){ 0 };
-	gn_judge(j, GN_CHECK_UNJUDGED, "%s, but %s", found.why,
-		 divided ? "the network is still divided at the end" : "the run lost records");
+	if (divided)
+		gn_note(&e->excuse, "%s, but the network is still divided at the end", e->violation.text);
+	if (s->lost_records)
+		gn_note(&e->excuse, "%s, but the run lost records", e->violation.text);
 	return 0;
 }
 
-void gn_record_judgment(struct gn_store *store, enum gn_eventual e, const struct gn_judgment *j)
-{
-	gn_store_meta(store, keys[e], *j->why ? j->why : "passed");
-}
-
-int gn_judge_members(const struct gn_final_state *s, struct gn_store *store,
-		     struct gn_judgment ret[GN_EVENTUALS], struct gn_err *err)
+int gn_examine_members(const struct gn_final_state *s, struct gn_store *store,
+		       struct gn_evidence ret[GN_EVENTUALS], struct gn_err *err)
 {
 	int r = 0;
 
-	for (enum gn_eventual e = 0; !r && e <= GN_EVENTUALLY_AGREED; e++) {
-		struct gn_judgment *j = &ret[e];
+	for (enum gn_eventual property = 0; !r && property <= GN_EVENTUALLY_AGREED; property++) {
+		struct gn_evidence *e = &ret[property];
 
-		*j = (struct gn_judgment){ 0 };
-		if (!gn_checks_eventually(s->topology, e) || (e == GN_EVENTUALLY_AGREED && !s->beliefs))
+		*e = (struct gn_evidence){ 0 };
+		if (!gn_checks_eventually(s->topology, property) ||
+		    (property == GN_EVENTUALLY_AGREED && !s->beliefs))
 			continue;
-		(e == GN_EVENTUALLY_INFORMED ? judge_events : judge_beliefs)(s, j);
-		if (j->outcome == GN_CHECK_FAILED)
-			r = excuse(s, j, err);
+		(property == GN_EVENTUALLY_INFORMED ? examine_events : examine_beliefs)(s, e);
+		if (e->violation.exists)
+			r = excuse(s, e, err);
 		if (!r && store)
-			gn_record_judgment(store, e, j);
+			gn_final_evidence_store(store, property, e);
 	}
 	return r;
-}
-
-void gn_judge_recorded(sqlite3 *db, enum gn_eventual e, struct gn_judgment *j)
-{
-	char text[sizeof(j->why)];
-
-	if (!gn_run_meta(db, keys[e], text, sizeof(text)))
-		gn_judge(j, GN_CHECK_UNJUDGED, "the run did not record the final state of the members");
-	else if (strcmp(text, "passed"))
-		gn_judge(j, gn_judgment_outcome(text), "%s", gn_judgment_cause(text));
 }

@@ -2,12 +2,17 @@
 /* Reads what a run's clients and polls observed of a service, and where they stopped observing it. */
 #pragma once
 
-#include "metrics/evidence.h"
+#include "judge/steps.h"
 #include "store/service/outages.h"
 #include "topo/states.h"
 
 /* A fault this close to the start or the end of a client's requests coincides with it. */
 #define GN_FAULT_SLACK ((int64_t)(50 * GN_MSEC))
+
+#define GN_BRIEF ((int64_t)GN_SEC)
+
+/* In SQL: the rows of the client or state that the parameter names, or all rows if it is NULL. */
+#define GN_NAMED "name = ifnull(?, name)"
 
 /* What one client saw. */
 struct gn_observation {
@@ -16,9 +21,10 @@ struct gn_observation {
 	const struct gn_past_client *c;
 	struct gn_recorded_faults faults;
 	struct gn_pauses pauses;
-	int64_t *proven; /* by request: see proven_after() in evidence.c */
-	int64_t end;	 /* of the run */
-	void *result;
+	int64_t *proven;	      /* by request: see proven_after() in bounds.c */
+	int64_t end;		      /* of the run */
+	struct gn_bounds *bounds;     /* receives the result for a limit */
+	struct gn_evidence *evidence; /* and for a check of the final state */
 };
 
 extern const char *const gn_access_names[GN_ACCESSES];
@@ -41,8 +47,7 @@ static inline double gn_in_seconds(int64_t t)
 #define GN_SILENT_CLIENT "the client %s has no rate, and reported nothing after %.3f s"
 #define GN_UNSEEN_CRASH	 "the client %s had stopped when a program crashed or restarted at %.3f s; %s"
 
-/* Finds the polls of the state ?1 that may have hung for longer than ?3, and still did after ?2. A row of
- * slow_poll begins one interval before its poll, and ends up to ?4 before the answer. */
-extern const char gn_hanging_polls[];
-#define GN_HANGING_AFTER(name, t) \
-	GN_ROW(gn_text(name), gn_integer(t), gn_integer(GN_BRIEF), gn_integer(GN_SLOW_POLL))
+/* Note a poll of the state @name, or of any if that is NULL, that may have hung for longer than GN_BRIEF, and
+ * still did after the time @after. Return: 0 or -EIO. */
+int gn_find_hanging_poll(sqlite3 *db, const char *name, int64_t after, struct gn_note *ret,
+			 struct gn_err *err);
