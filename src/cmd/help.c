@@ -57,8 +57,7 @@ void gn_print_help(void)
 	}
 	printf("\nRUN is a result directory, its run.db, or the name or file of a topology (its latest run).\n"
 	       "gossipnet COMMAND --help lists the options of a command; gossipnet --version prints the version.\n"
-	       "Exit status: 0 success, 1 failure, 2 invalid usage or input, 3 the run completed but its fidelity\n"
-	       "verdict is invalid, or the compared results differ.\n");
+	       "Exit status: 0 success, 1 failure, 2 invalid usage or input; gossipnet(1) has the other cases.\n");
 }
 
 void gn_print_examples(const struct gn_command_row *c)
