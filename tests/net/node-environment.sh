@@ -54,6 +54,17 @@ for choice in host:reno uml:vegas; do
 done
 same "the machine's sysctls are unchanged" "$(machine)" "$before"
 
+cat >tcp.yaml <<'Y'
+nodes: [{name: a, command: exec nc -lk 7000 >/dev/null, ready: {port: 7000}}, {name: b}]
+network: {delay: 1ms}
+Y
+# warnings BYTES: count the warnings about Reno after a transfer.
+warnings() {
+	gn run tcp.yaml --set "schedule=[{node: b, run: 'head -c $1 /dev/zero | nc -N a 7000'}]" 2>&1 | grep -c 'control reno'
+}
+same "only a bulk transfer draws a warning, and only if the machine forbids CUBIC" "$(warnings 100) $(warnings 2M)" \
+	"0 $(grep -vc cubic /proc/sys/net/ipv4/tcp_allowed_congestion_control)"
+
 # with KEYS: write a topology whose node has these keys.
 with() { echo "{until: done, nodes: [{name: a, $1}, {name: b}], links: [{between: [a, b]}]}" >with.yaml; }
 while IFS='|' read -r command keys message; do

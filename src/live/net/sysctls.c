@@ -7,6 +7,7 @@
 
 #include "live/net/builder.h"
 #include "topo/client.h"
+#include "util/proc.h"
 #include "util/sysctl.h"
 #include "util/user_namespace.h"
 
@@ -148,17 +149,33 @@ int gn_build_sysctls(struct builder *b, struct gn_err *err)
 	return r;
 }
 
-/* Return whether the caller's network namespace has opened or accepted a TCP connection. */
-static bool has_used_tcp(void)
+/* Return a counter of the caller's network namespace. Each line of names is followed by one of values. */
+static uint64_t netstat(const char *counter)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen("/proc/thread-self/net/snmp", "re");
-	unsigned long opened, accepted;
-	char line[512];
+	GN_CLEANUP(gn_fclose_p) FILE *f = fopen("/proc/thread-self/net/netstat", "re");
+	char names[8192], values[8192];
 
-	while (f && fgets(line, sizeof(line), f))
-		if (sscanf(line, "Tcp: %*d %*d %*d %*d %lu %lu", &opened, &accepted) == 2)
-			return opened || accepted;
-	return false;
+	while (f && fgets(names, sizeof(names), f) && fgets(values, sizeof(values), f))
+		for (char *name = names, *value = values; name && value; strsep(&value, " "))
+			if (!strcmp(strsep(&name, " \n"), counter))
+				return strtoull(value, NULL, 10);
+	return 0;
+}
+
+/* The algorithms differ only for a sender that fills its congestion window. Such a sender either loses a
+ * packet among others, or sends much. Single requests and their timeouts behave the same with all of them. */
+static bool may_have_filled_window(void)
+{
+	enum { BULK_SEGMENTS = 200, BULK_SEGMENT_BYTES = 700 };
+	const uint64_t segments = netstat("TCPOrigDataSent");
+	char text[8192];
+	const char *ipv6 = strstr(gn_proc_read(text, sizeof(text), AT_FDCWD, "/proc/thread-self/net/snmp6"),
+				  "Ip6OutOctets");
+	const uint64_t bytes =
+		netstat("OutOctets") + (ipv6 ? strtoull(ipv6 + strlen("Ip6OutOctets"), NULL, 10) : 0);
+
+	return netstat("TCPFastRetrans") ||
+	       (segments >= BULK_SEGMENTS && bytes / segments >= BULK_SEGMENT_BYTES);
 }
 
 static bool has_containers(const struct gn_topology *t)
@@ -183,7 +200,7 @@ bool gn_sysctls_tcp_differed(const struct gn_network *net, struct gn_err *ret_wa
 			continue;
 		if (lists("/proc/sys/net/ipv4/tcp_allowed_congestion_control", GN_CONGESTION_CONTROL))
 			return false;
-		if (!has_used_tcp())
+		if (!may_have_filled_window())
 			continue;
 		gn_fail(ret_warning, 0,
 			"TCP in the nodes used the congestion control " GN_CONGESTION_CONTROL_FALLBACK
