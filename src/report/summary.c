@@ -416,13 +416,20 @@ static void print_uninformed(FILE *f, sqlite3 *db, const struct gn_spreads *t)
 		fprintf(f, "not informed%s: %s\n", t->n == 1 ? "" : " of all events", names);
 }
 
-/* The verdict comes first, because it qualifies everything else. */
+/* The result comes first. The verdict describes the machine, and qualifies the figures that follow it. */
 static int print_opening(sqlite3 *db, const struct gn_grades *grades, FILE *f, struct gn_err *err)
 {
-	print_verdict(f, db);
+	/* The checks of a failed run are unjudged, unless one of them has failed too. */
+	const bool leads_with_failure =
+		gn_run_meta_is(db, "failure_reason", NULL) && grades->passed + grades->unjudged == grades->n;
+	int r = leads_with_failure ? gn_worst_fact_print(db, f, err) : 0;
+
 	if (grades->n)
 		fprintf(f, "checks: %s\n", gn_grades_outcome(grades));
-	return gn_worst_fact_print(db, f, err);
+	if (!leads_with_failure)
+		r = gn_worst_fact_print(db, f, err);
+	print_verdict(f, db);
+	return r;
 }
 
 static int print_figures(sqlite3 *db, struct gn_spreads *t, FILE *f, struct gn_err *err)

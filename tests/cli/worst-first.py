@@ -54,6 +54,12 @@ for i, (more, sentence) in enumerate([
     without_reason = sentence.replace(": 9 s", "")  # the summary's table of checks has it
     case(f"first: {sentence}", first[0].startswith(without_reason) and first[1].startswith(sentence), first)
 has("the outcome of the checks precedes the worst fact", summary(run), r"\Achecks: failed\n9 of 100")
+INVALID = "REPLACE INTO meta VALUES('verdict', 'invalid');"
+has("the result precedes the verdict", summary(store("invalid", FAILED_CHECK + INVALID)),
+    r"\Achecks: failed\nThe check .*\nverdict: invalid")
+has("a crash precedes the checks that it has left unjudged",
+    summary(store("crashed", CRASH + INVALID + FAILED_CHECK + "UPDATE grade SET outcome = 'unjudged';")),
+    r"\AThe run failed: node s.*\nchecks: unjudged\nverdict: invalid")
 first = report(store("killed", outage(1, 3, 9) + TOLERATED + "REPLACE INTO meta VALUES('ended_by', 'killed');"
                      "DELETE FROM meta WHERE key = 'verdict'"))["headline"]
 case("a killed run says so first, and does not blame the service",

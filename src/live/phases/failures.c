@@ -110,7 +110,9 @@ int gn_emulation_exit_status(const struct gn_emulation_options *o, const struct 
 				  (int)(more ? (size_t)(more - reason) : strlen(reason)), reason,
 				  more ? "; the verdict has more reasons" : "");
 
-	if (invalid)
+	/* The death of a program makes the verdict invalid, but has its own message. */
+	if (invalid &&
+	    (outcome->failure != GN_FAILURE_CRASH || gn_verdict_has_disturbed_programs(&outcome->verdict)))
 		o->role->log(o->context, GN_LOG_ERROR, warning);
 	if (outcome->ending == GN_ENDED_INTERRUPT)
 		o->role->log(o->context, GN_LOG_ERROR, "interrupted; the data recorded so far was kept");
