@@ -169,6 +169,7 @@ static int examine_outage(const struct gn_observation *o)
 
 	for (size_t i = 0; i < o->pauses.n; i++)
 		b->best = fmax(b->best, (double)certain_part(o, &o->pauses.all[i], false));
+	b->margin = b->best - o->check->bound;
 	bound_longest(o);
 	return 0;
 }
@@ -232,6 +233,8 @@ static int examine_downtime(const struct gn_observation *o)
 		counted = GN_MAX(p->until, counted);
 	}
 	b->best = fmax(b->best, (double)least);
+	if (o->pauses.n)
+		b->margin = fmax(b->margin, ((double)least - o->check->bound) / (double)o->pauses.n);
 	bound_longest(o);
 	widen(b, (double)most, "the client %s cannot rule out a downtime of %.3f s in %d period%s; %s",
 	      c->name, gn_in_seconds(most), (int)periods, periods == 1 ? "" : "s",
@@ -293,14 +296,18 @@ static int examine_errors(const struct gn_observation *o)
 	const struct gn_past_client *c = o->c;
 	const int64_t unreported = count_unreported(o);
 	const double all = (double)c->n + (double)unreported;
-	int64_t errors = 0, unknown = unreported;
+	int64_t errors = 0, series = 0, unknown = unreported;
 	struct gn_bounds *b = o->bounds;
 
 	for (size_t i = 0; i < c->n; i++) {
 		errors += gn_is_error(&c->requests[i]);
+		series += gn_is_error(&c->requests[i]) && !(i && gn_is_error(&c->requests[i - 1]));
 		unknown += !gn_is_error(&c->requests[i]) && c->requests[i].outcome != GN_PAST_OK;
 	}
 	b->best = fmax(b->best, (double)errors / all);
+	if (series)
+		b->margin = fmax(b->margin, ((double)errors - o->check->bound * all) * (double)c->interval /
+						    (double)series);
 	doubt_silence(o);
 	doubt_absence(o);
 	widen(b, (double)(errors + unknown) / all,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides how the gaps of a run (store/gaps.h) bear on its checks: which gaps keep a check from being
  * judged, and which faults are gaps because they affected nothing that is checked. */
+#include <string.h>
+
 #include "judge/steps.h"
 #include "store/gaps.h"
 #include "store/service/state_history.h"
@@ -25,8 +27,10 @@ bool gn_check_forbids_wrong_data(const struct gn_check *c)
 	if (c->kind->claim != GN_CLAIM_BOUND)
 		return false;
 	const struct gn_metric *m = &gn_metrics[c->kind->metric];
+	const bool counts_damaged_data = m->grave; /* such as lost writes */
+	const bool forbids_wrong_reads = m->of_history && !c->bound && m->needs != GN_WITH_REPLICAS;
 
-	return m->grave || (m->of_history && !c->bound && m->needs != GN_WITH_REPLICAS);
+	return counts_damaged_data || forbids_wrong_reads;
 }
 
 static bool covers_all_nodes(const struct gn_check *c)
@@ -70,6 +74,36 @@ static bool is_in_scope(const struct gn_check *c, enum gn_gap_scope scope)
 	}
 }
 
+/*
+ * Return by how many ns an invalid run may have lengthened a period that a client has seen. If only the
+ * clients were late, that is their lateness at both ends. It has no bound if the cluster was disturbed too,
+ * or if a late request had less than half of its timeout left.
+ */
+static double distortion_of(sqlite3 *db)
+{
+	const int64_t timeout = gn_db_number(db, "SELECT min(timeout_ns) FROM client", GN_NO_ARGS);
+	double lateness = INFINITY;
+
+	GN_EACH_OPTIONAL_ROW (q, db, "SELECT what, value, verdict = 'invalid' FROM fidelity", GN_NO_ARGS) {
+		const char *measure = gn_db_string(q, 0);
+		const bool is_invalid = sqlite3_column_int(q, 2);
+
+		if (!strcmp(measure, "client_lateness_any"))
+			lateness = sqlite3_column_double(q, 1);
+		else if (is_invalid &&
+			 !gn_has_word("client_lateness_p99 client_lateness_max nodes_lost", measure))
+			return INFINITY;
+	}
+	return 2 * lateness < (double)timeout ? 2 * lateness : INFINITY;
+}
+
+static bool may_have_caused(sqlite3 *db, const struct gn_recorded_gap *gap, const struct gn_check *c,
+			    const struct gn_evidence *e)
+{
+	return e->violation.exists && is_in_scope(c, gap->causes) &&
+	       (gap->kind != GN_GAP_INVALID_RUN || e->margin <= distortion_of(db));
+}
+
 static int apply_to_records(sqlite3 *db, const struct gn_check *c, enum gn_standard standard,
 			    const struct gn_recorded_gaps *gaps, struct gn_evidence *e, struct gn_err *err)
 {
@@ -84,22 +118,22 @@ static int apply_to_records(sqlite3 *db, const struct gn_check *c, enum gn_stand
 	for (size_t i = 0; !r && i < gaps->n; i++) {
 		const struct gn_recorded_gap *gap = &gaps->all[i];
 		const bool may_hide = !e->doubt.exists && is_in_scope(c, gap->hides);
-		const bool may_have_caused = e->violation.exists && is_in_scope(c, gap->causes);
+		const bool excuses = may_have_caused(db, gap, c, e);
 		const bool is_left_to_hunt = gap->entry && standard == GN_AS_EXECUTED;
 
-		if ((!may_hide && !may_have_caused) || is_left_to_hunt ||
+		if ((!may_hide && !excuses) || is_left_to_hunt ||
 		    (!covers_all_nodes(c) && !is_related(&f, gap)))
 			continue;
 		if (may_hide)
 			gn_note(&e->doubt, "%s", gap->text);
-		if (may_have_caused)
+		if (excuses)
 			gn_note(&e->excuse, "%s; this may have caused the result: %s", gap->text,
 				e->violation.text);
 	}
 	return r;
 }
 
-/* The probes see the final network directly, so only a fault that it lacks can mislead them. */
+/* A probe does not depend on the records. It misleads only if a scheduled fault is not in effect. */
 static void apply_to_probes(const struct gn_recorded_gaps *gaps, struct gn_evidence *e)
 {
 	for (size_t i = 0; i < gaps->n; i++)

@@ -25,6 +25,7 @@ static void compare_with_limit(const struct gn_check *c, const struct gn_measure
 	const char *remark = *estimate->detail ? estimate->detail : estimate->unknown;
 	char text[GN_NUMBER_MAX];
 
+	e->margin = b->margin;
 	if (b->best > c->bound && !c->kind->phrase)
 		gn_note(&e->violation, "%s", estimate->detail);
 	else if (b->best > c->bound)

@@ -19,6 +19,8 @@ struct gn_evidence {
 	struct gn_note violation; /* the records prove that the claim is false */
 	struct gn_note excuse;	  /* the run itself may have caused the violation, which the text quotes */
 	struct gn_note doubt;	  /* the records cannot rule out a violation */
+	/* By how many ns each outage could be shorter and still violate the claim; 0 if that is unknown. */
+	double margin;
 };
 
 struct gn_judgment {

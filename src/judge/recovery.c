@@ -40,15 +40,17 @@ static const char *what_failed(const struct gn_past_client *c, const struct gn_p
 static void examine_open_outage(const struct gn_past_client *c, const struct gn_pause *p,
 				const struct final_times *times, struct gn_evidence *e)
 {
-	if (times->last_fault && p->end < times->stretch)
+	if (times->last_fault && p->end < times->stretch) {
 		gn_note(&e->doubt, "the client %s stopped before the service had time to recover", c->name);
-	else if (p->errors > 1 || (c->reported && c->interval && p->end - p->begin >= 2 * c->interval))
+	} else if (p->errors > 1 || (c->reported && c->interval && p->end - p->begin >= 2 * c->interval)) {
 		gn_note(&e->violation, "no %s of the client %s succeeded after %.3f s", what_failed(c, p),
 			c->name, gn_in_seconds(p->begin));
-	else
+		e->margin = fmax(e->margin, (double)(p->end - p->begin - GN_BRIEF));
+	} else {
 		gn_note(&e->doubt,
 			"the client %s has had no reply since %.3f s, but at most one request failed",
 			c->name, gn_in_seconds(p->begin));
+	}
 }
 
 /* One kind of @access must have succeeded since the last fault. Failures after its last success are steady
@@ -193,10 +195,14 @@ static int examine_recovery(const struct gn_observation *o)
 		down += GN_MAX(p->end, times.stretch) - GN_MAX(p->begin, times.stretch);
 	}
 	/* A service that answers only now and then has short outages, but has not recovered. */
-	if (outages > 2 && 2 * down > times.stretch - times.last_fault)
+	const int64_t excess = down - (times.stretch - times.last_fault) / 2;
+
+	if (outages > 2 && excess > 0) {
+		o->evidence->margin = fmax(o->evidence->margin, (double)excess / (double)outages);
 		gn_note(&o->evidence->violation,
 			"the client %s had %d outages after %.3f s, for most of the time", c->name,
 			(int)outages, gn_in_seconds(times.stretch));
+	}
 	for (enum gn_access access = 0; access < GN_ACCESSES; access++)
 		if (c->needs[access] || (access == GN_READ_ACCESS && c->n_reads))
 			doubt_last_requests(o, access, &times);

@@ -10,6 +10,7 @@
 /* The best and the worst value that a metric can have had, by the records alone. */
 struct gn_bounds {
 	double best, worst;
+	double margin; /* see struct gn_evidence */
 	char why[400]; /* what allows the worst value, and what would lower it */
 };
 

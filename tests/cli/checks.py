@@ -361,6 +361,24 @@ got = list(judge("node: c, reaches: n1", "pinged",
 case("a missed fault withdraws the pass of such a check", [row[0] for row in got] == [PASSED, UNJUDGED], got)
 
 
+def late(seconds, also="valid"):
+    return gap(hides="", causes="progress") + f"""UPDATE gap SET kind = 'invalid run';
+        UPDATE client SET timeout_ns = 1e9;
+        INSERT INTO fidelity(what, value, verdict) VALUES('client_lateness_p99', 6e7, 'invalid'),
+            ('client_lateness_any', {seconds}e9, 'valid'), ('program_wait', 0.5, '{also}');"""
+
+
+for check, narrow in (("max_outage: 1s", (2, 3.4)), ("max_downtime: 1s", (2, 3.4)),
+                      ("max_error_rate: 10%", (2, 3.4)), ("eventually: served", (8.6, 10))):
+    got = list(judge(check, "late" + check[:6], [dict(clients=[client(down=down)], sql=sql) for down, sql in (
+        ((1, 10), late(0.08)), (narrow, late(0.08)),
+        (narrow, late(0.3)), ((1, 10), late(0.6)), ((1, 10), late(0.08, "invalid")))]))
+    case(f"{check}: a late client excuses only what it can have caused",
+         [row[0] for row in got] == 2 * [FAILED] + 3 * [UNJUDGED], got)
+got, = judge("max_error_rate: 10%", "bursts", [dict(sql=late(0.08) + FAILS % "rowid % 8 < 2")])
+case("it can have caused many short series of errors", got[0] == UNJUDGED, got)
+
+
 def scenario(r):
     """Script a cluster under one to four faults. Return its run, its longest time to agree, and whether a
     defect made it elect needlessly. The run is longer than usual, so that a fault is over before the next."""

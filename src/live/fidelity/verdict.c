@@ -92,6 +92,8 @@ static const struct check {
 	/* A stall of the client looks like an outage. The allowance covers those too short to be one. */
 	[GN_MEASURE_CLIENT_LATENESS_MAX] = { "client_lateness_max", "ns", ABSOLUTE, 25.0 * GN_MSEC,
 					     1.0 * GN_SEC, "a client itself stalled for %s" },
+	/* The same without an allowance, which judge/gaps.c subtracts from outages. */
+	[GN_MEASURE_CLIENT_LATENESS_ANY] = { "client_lateness_any", "ns", ABSOLUTE, NEVER, NEVER, "" },
 	/* Idle 0.003 to 0.02 periods, busy 0.1 and more. Beyond half a period, gossip rounds lose their
 	 * meaning. */
 	[GN_MEASURE_TIMER_LATENESS_P99] = { "timer_lateness_p99", "ns", PERIODS, 0.05, 0.5,

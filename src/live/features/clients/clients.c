@@ -394,6 +394,7 @@ static void measure(const struct gn_client_instance *i, struct gn_measures *m)
 			      (double)allowed / 100, i->label);
 	gn_measure_keep_worst(&m->of[GN_MEASURE_CLIENT_LATENESS_MAX], (double)i->lateness_max,
 			      (double)(allowed - HARMLESS_LATENESS), i->label);
+	gn_measure_keep_worst(&m->of[GN_MEASURE_CLIENT_LATENESS_ANY], (double)i->lateness_max, 0, i->label);
 	unsent->value = (isnan(unsent->value) ? 0 : unsent->value) + i->unsent;
 	if (i->unsent && !unsent->detail) {
 		unsent->detail = i->first_unsent;
