@@ -102,6 +102,8 @@ int gn_judge_check(const struct gn_topology *t, const struct gn_check *c, sqlite
 			compare_with_limit(c, &estimate, &bounds, &e);
 	}
 	r = r ?: gn_apply_gaps(db, c, standard, &e, err);
+	if (!r && standard == GN_AS_WRITTEN && gn_check_limits(c, GN_METRIC_LOST_WRITES))
+		r = gn_examine_exposure(t, c, db, &e, err);
 	*ret = gn_decide(&e);
 	return r;
 }

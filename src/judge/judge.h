@@ -4,6 +4,7 @@
  * and gn_decide() in judgment.c alone turns evidence into an outcome.
  *
  *   bounds.c     the best and the worst value of a metric, for a limit such as max_outage
+ *   exposure.c   whether a run could have lost a write
  *   recovery.c   eventually: served, and eventually: agreed for states
  *   members.c    eventually: informed, and eventually: agreed for gossip members
  *   programs.c   eventually: ready, and the command of gossipnet test

@@ -18,6 +18,11 @@ struct gn_bounds {
 int gn_bound_metric(sqlite3 *db, const struct gn_check *c, const struct gn_measurement *estimate,
 		    struct gn_bounds *ret, struct gn_err *err);
 
+/* ---- exposure.c ---- */
+
+int gn_examine_exposure(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
+			struct gn_evidence *e, struct gn_err *err);
+
 /* ---- recovery.c ---- */
 
 /* Examine whether the clients or the states of the check @c have recovered. */

@@ -231,6 +231,36 @@ static void print_durability(FILE *f, sqlite3_stmt *q)
 	fputc('\n', f);
 }
 
+/* A pass says nothing about a store that syncs a write within that time of its acknowledgment. */
+static const char youngest_write[] =
+	"WITH write AS (SELECT client, t_ns + latency_ns AS t FROM request WHERE outcome = 'ok' AND operation IS NOT 'read'"
+	"  UNION ALL SELECT client, t_ns + latency_ns FROM extra_write WHERE outcome = 'ok'),"
+	" event AS (SELECT t, NULL AS title FROM write JOIN client ON id = client"
+	"  WHERE id IN (SELECT client FROM durability) OR model = 'set'"
+	"  UNION ALL SELECT t_ns, title FROM fault WHERE what IN ('kill', 'power-off', 'restart'))"
+	" SELECT min(t - written), title FROM"
+	"  (SELECT *, max(iif(title IS NULL, t, NULL)) OVER (ORDER BY t) AS written FROM event)"
+	" WHERE title NOT NULL AND written NOT NULL GROUP BY NULL";
+
+static void print_youngest_write(sqlite3 *db, FILE *f)
+{
+	static const char has_passed[] =
+		"SELECT 1 FROM claim JOIN grade ON id = grade WHERE passed AND metric = 'lost_writes'";
+
+	if (!gn_db_number(db, has_passed, GN_NO_ARGS))
+		return;
+	GN_EACH_OPTIONAL_ROW (q, db, youngest_write, GN_NO_ARGS)
+		fprintf(f, "the youngest write was acknowledged %s before \"%s\"\n",
+			GN_DURATION(sqlite3_column_int64(q, 0)),
+			GN_PRINTABLE(gn_db_string(q, 1), TEXT_COLUMNS));
+}
+
+static int print_histories(sqlite3 *db, FILE *f, struct gn_err *err)
+{
+	print_youngest_write(db, f);
+	return gn_consistency_print(db, f, err);
+}
+
 /* A series of lost writes ends after a second without one. */
 static const char lost_series[] = LABELED
 	", marked AS (SELECT *, acknowledged_ns - lag(acknowledged_ns) OVER own > 1e9 AS gap FROM lost_write"
@@ -394,6 +424,6 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 	for (size_t i = 0; !r && i < GN_ARRAY_LEN(parts); i++)
 		r = parts[i].sql ? print_rows(db, f, parts[i].sql, parts[i].limit, parts[i].table,
 					      parts[i].print, err)
-				 : gn_consistency_print(db, f, err);
+				 : print_histories(db, f, err);
 	return r ? r : print_elections(db, f, err);
 }

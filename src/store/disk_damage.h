@@ -19,7 +19,8 @@
 	X(TRUNCATED, "truncated")         \
 	X(READS_FAILED, "reads failed")   \
 	X(WRITES_FAILED, "writes failed") \
-	X(SYNCS_FAILED, "syncs failed")
+	X(SYNCS_FAILED, "syncs failed")   \
+	X(FILLED, "filled")
 
 enum gn_damage_kind {
 #define X(id, name) GN_DAMAGE_##id,

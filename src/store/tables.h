@@ -160,7 +160,9 @@
 	      INTEGER(wrong_data)) \
 	TABLE(SYNC, "sync", ABORT, NULL, INTEGER(node), TIME(t_ns), TEXT(path), INTEGER(failed)) \
 	TABLE(CONNECTION, "connection", ABORT, NULL, TIME(t_ns), INTEGER(src), INTEGER(dst), INTEGER(port), \
-	      TEXT(event))
+	      TEXT(event)) \
+	TABLE(EXTRA_WRITE, "extra_write", ABORT, NULL, INTEGER(client), TIME(t_ns), DURATION(latency_ns), \
+	      INTEGER(target), TEXT(outcome))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

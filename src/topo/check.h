@@ -43,6 +43,11 @@ static inline bool gn_check_uses_records(const struct gn_check *c)
 	       (c->kind->claim == GN_CLAIM_BOUND || c->kind->claim == GN_CLAIM_EVENTUALLY);
 }
 
+static inline bool gn_check_limits(const struct gn_check *c, enum gn_metric_id metric)
+{
+	return !c->failure_reason && c->kind->claim == GN_CLAIM_BOUND && c->kind->metric == metric;
+}
+
 static inline bool gn_check_pings(const struct gn_check *c)
 {
 	return !c->failure_reason &&

@@ -42,6 +42,8 @@ FREEZES = "UPDATE request SET latency_ns = 0.07e9 WHERE rowid % 3 = 0;"
 COMMAND = "INSERT INTO command(id, node, t_ns, ended_ns) VALUES(1, 4, 4e9, %g)"
 IDLE = """INSERT INTO fault_packets VALUES(1, 0, 0, 0);
 INSERT INTO gap(t_ns, entry, kind, subject, problem) VALUES(2e9, 1, 'futile action', 'it', 'met nothing');"""
+DAMAGE = "INSERT INTO disk_damage VALUES(%g, 1, '%s', NULL, 0);"
+KEPT = dict(faults=[fault(2, 3, "power-off", [(N1, None)])], sql=DAMAGE % (2e9, "all kept"))
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
 
 
@@ -172,7 +174,19 @@ CASES = {
         (UNJUDGED, "no write was acknowledged", dict(writes=(0, 0, 0))),
         (UNJUDGED, "before the last power loss",
          dict(clients=[client(start=4)], faults=[fault(1, 2, "power-off"), fault(6, 7)],
-              sql="UPDATE fault SET title = 'power-off n1: lose writes' WHERE id = 1")),
+              sql=DAMAGE % (1e9, "nothing lost"))),
+        (UNJUDGED, "no fault could", CALM),
+        (UNJUDGED, "no fault could", dict(sql=TRAFFIC)),
+        (PASSED, "", dict(CALM, sql=CRASHES % (N1, 2e9, N1, 3e9))),
+        (UNJUDGED, "lose: writes", dict(KEPT, clients=[client(down=(2, 3))])),
+        (PASSED, "", KEPT),
+        (PASSED, "", dict(KEPT, clients=[client(down=(2, 3))],
+                          sql=KEPT["sql"] + DAMAGE % (5e9, "writes lost"))),
+        *((outcome, "restart: n1" * (outcome == UNJUDGED),
+           dict(faults=[fault(2, 3, "disk", [(N1, None)]), fault(t, t, "restart", [(node, None)])],
+                sql=DAMAGE % (2e9, what)))
+          for outcome, what, t, node in ((UNJUDGED, "writes failed", 1, N1), (UNJUDGED, "filled", 5, N2),
+                                         (PASSED, "syncs failed", 5, N1), (PASSED, "reads failed", 1, N1))),
         (UNJUDGED, "before the last fault", dict(clients=[client(start=4)])),
         *((UNJUDGED, "before the last restart",
            dict(clients=[client(start=4)], faults=[fault(1, 2, what), fault(6, 7)]))
@@ -183,7 +197,8 @@ CASES = {
         (PASSED, "", dict(states=ROLES + [(N2, 6, "leader"), (N1, 9, "follower")])),
         (UNJUDGED, '"set n1 - s: loss 100%" still divided', dict(writes=(200, 5, 0), sql=ISOLATED)),
         (UNJUDGED, '"cut" still divided', dict(sql=SEPARATES % (2e9, OTHER, N1, C), **IDLE_CUT)),
-        (PASSED, "", dict(sql=TRAFFIC + SEPARATES % (2e9, OTHER, N1, C), **IDLE_CUT)),
+        (PASSED, "", dict(sql=TRAFFIC + SEPARATES % (2e9, OTHER, N1, C),
+                          faults=IDLE_CUT["faults"] + KILL["faults"])),
         (UNJUDGED, "recorded nothing", dict(sql="DELETE FROM durability"))],
     "agree_within: 1s": [
         (PASSED, "", dict(states=DEAD + [(N2, 3, "leader")], **KILL)),

@@ -67,6 +67,8 @@ static void record_effect(struct gn_live_faults *c, uint32_t node, const struct 
 		if (f->fault.error_ppm[access] && failed)
 			gn_store_damage(c->o.store, f->t, node, kinds[access], f->fault.path, failed);
 	}
+	if (f->fault.is_full && !is_unused)
+		gn_store_damage(c->o.store, f->t, node, GN_DAMAGE_FILLED, "", 0);
 	const char *why = !is_unused	   ? "by chance, no call failed"
 			  : *f->fault.path ? "the program made no such call on a file that matches \"path\""
 			  : c->disks[node].device ? "nothing was written to the device"

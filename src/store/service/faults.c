@@ -272,6 +272,11 @@ int gn_faults_select(sqlite3 *db, struct gn_recorded_faults *f, const char *sql,
 		if ((f->every[i].is_related =
 			     is_related(f, &f->every[i]) || separates_related(f, &f->every[i])))
 			f->all[f->n++] = f->every[i];
+	f->last_loss = INT64_MIN;
+	GN_EACH_ROW (q, db, "SELECT node, max(t_ns) FROM disk_damage WHERE what GLOB '* lost' GROUP BY node",
+		     GN_NO_ARGS, r, err)
+		if (gn_is_related(f, sqlite3_column_int64(q, 0)))
+			f->last_loss = GN_MAX(f->last_loss, gn_time_column(q, 1));
 	return r;
 }
 
@@ -318,18 +323,16 @@ bool gn_fault_is_covered(const struct gn_recorded_faults *f, const struct gn_rec
 
 const char *gn_why_unexposed(const struct gn_recorded_faults *f, int64_t first)
 {
-	int64_t last_end = INT64_MIN, last_loss = INT64_MIN, last_start = INT64_MIN;
+	int64_t last_end = INT64_MIN, last_start = INT64_MIN;
 
 	for (const struct gn_recorded_fault *x = f->all; x < f->all + f->n; x++) {
 		last_end = GN_MAX(last_end, x->end);
 		if (gn_verbs[x->what].kind == GN_FAULT_STOPPED)
 			last_start = GN_MAX(last_start, x->end);
-		if (x->what == GN_ACTION_POWER_OFF && strstr(x->title, ": lose "))
-			last_loss = x->begin;
 	}
 	if (f->n && first > last_end)
 		return "no write was acknowledged before the last fault";
-	if (last_loss != INT64_MIN && first > last_loss)
+	if (f->last_loss != INT64_MIN && first > f->last_loss)
 		return "no write was acknowledged before the last power loss";
 	return last_start != INT64_MIN && first > last_start
 		       ? "no write was acknowledged before the last restart"

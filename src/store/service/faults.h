@@ -32,6 +32,7 @@ struct gn_separation {
 struct gn_recorded_faults {
 	struct gn_recorded_fault *all, *every; /* the related faults and those of the run, sorted by .begin */
 	size_t n, n_every;
+	int64_t last_loss; /* the last related power loss that could undo changes, or INT64_MIN */
 	struct gn_separation *separations; /* sorted by .t and .src */
 	struct gn_fault_place *places;
 	struct gn_fault_edge *dependencies; /* none if the traffic is unknown */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores the records of the client processes in the tables `client`, `request`, `durability`, `lost_write`,
- * `operation` and `workload`. */
+/* Stores the records of the client processes in the tables `client`, `request`, `extra_write`, `durability`,
+ * `lost_write`, `operation` and `workload`. */
 #include <string.h>
 
 #include "live/features/clients/clients.h"
@@ -62,19 +62,24 @@ static void write_request(struct gn_clients *c, struct gn_client_instance *i,
 					      : gn_op_function_name(r->operation.function);
 
 	i->acknowledged += r->outcome == GN_REPLY_OK;
+	if (r->number >= GN_FIRST_EXTRA_WRITE) {
+		gn_store_row(c->e->store, GN_TABLE_EXTRA_WRITE,
+			     GN_ROW(gn_id(i->id), gn_ns(r->operation.t), gn_ns(r->latency), gn_id(r->target),
+				    gn_text(gn_exchange_outcome_name(r->outcome))));
+		return;
+	}
 	if (r->unsent && !i->unsent++)
 		snprintf(i->first_unsent, sizeof(i->first_unsent), "%s, %s", i->label, r->text);
 	gn_store_row(c->e->store, GN_TABLE_REQUEST,
-		     GN_ROW(gn_id(i->id), gn_integer((int64_t)gn_client_planned(i->plan, i->id, r->number)),
-			    gn_integer((int64_t)r->latency), gn_id(r->target),
-			    gn_text(gn_exchange_outcome_name(r->outcome)),
+		     GN_ROW(gn_id(i->id), gn_ns(r->operation.t), gn_integer((int64_t)r->latency),
+			    gn_id(r->target), gn_text(gn_exchange_outcome_name(r->outcome)),
 			    gn_text(r->outcome ? r->text : NULL), duration_or_null(r->connect),
 			    gn_text(operation)));
 }
 
 static void write_lost(struct gn_clients *c, struct gn_client_instance *i, const struct gn_client_record *r)
 {
-	const gn_time t = gn_client_planned(i->plan, i->id, r->number);
+	const gn_time t = r->operation.t;
 	char value[GN_VALUE_TEXT_SIZE];
 
 	i->lost++;
@@ -123,7 +128,7 @@ static bool is_valid(const struct gn_clients *c, const struct gn_client_instance
 		return i->plan->verify.exchange.kind || gn_reads_replicas(i->plan, i->id);
 	if (r->type != GN_CLIENT_REQUEST && r->type != GN_CLIENT_LOST)
 		return true;
-	return is_in_range && r->outcome < GN_REPLY_OUTCOMES && r->number <= t->duration / i->plan->interval;
+	return is_in_range && r->outcome < GN_REPLY_OUTCOMES && r->operation.t <= t->duration;
 }
 
 bool gn_client_rows_add(struct gn_clients *c, struct gn_client_instance *i, struct gn_client_record *r)

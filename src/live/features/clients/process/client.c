@@ -57,9 +57,19 @@ void gn_client_start(struct gn_client *c, struct gn_exchanger *x, uint32_t numbe
 	gn_exchange_start(x, v.all, deadline, (uint64_t)c->failovers << 32 | tag);
 }
 
+/* The instances of a client are spread evenly over the interval. */
+gn_time gn_client_due(const struct gn_client *c, uint32_t number)
+{
+	const struct gn_client_plan *p = c->plan;
+
+	if (number >= GN_FIRST_EXTRA_WRITE)
+		return c->extra.times[number - GN_FIRST_EXTRA_WRITE] - c->start;
+	return p->start + (c->o->instance - p->first) * p->interval / p->n_nodes + number * p->interval;
+}
+
 static gn_time planned(const struct gn_client *c, uint32_t number)
 {
-	return c->start + gn_client_planned(c->plan, c->o->instance, number);
+	return c->start + gn_client_due(c, number);
 }
 
 /* Report a request that says nothing about the service, because the client was unable to send it or, if it
@@ -92,16 +102,20 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum
 				      .latency = now - planned(c, number),
 				      .connect = result->connect,
 				      .rejected = result->rejected,
-				      .operation.function = (uint8_t)function };
+				      .operation = { gn_client_due(c, number),
+						     .function = (uint8_t)function } };
 
 	c->in_flight--;
+	gn_extra_writes_plan(c, result->outcome ? GN_NEVER : r.latency, now);
+	if (!result->outcome && c->read_back)
+		remember(c, &r);
 	if (result->local) {
 		report_unsent(c, &r, !result->no_effect, result->detail);
 		return;
 	}
 	strcpy(r.text, result->detail);
 	gn_client_report(c, &r);
-	if (result->outcome == GN_REPLY_ABORTED)
+	if (result->outcome == GN_REPLY_ABORTED || number >= GN_FIRST_EXTRA_WRITE)
 		return;
 	if (result->outcome != GN_REPLY_OK) {
 		gn_client_fail_over(c, tag);
@@ -109,8 +123,6 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum
 		return;
 	}
 	gn_triggers_count_acknowledgment(c->plan->name, c->o->node, target);
-	if (c->read_back)
-		remember(c, &r);
 }
 
 static void on_done(void *context, uint64_t tag, const struct gn_exchange_result *result)
@@ -119,12 +131,25 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 			   gn_now());
 }
 
+void gn_client_send(struct gn_client *c, uint32_t number)
+{
+	const gn_time deadline = planned(c, number) + c->plan->timeout;
+
+	c->in_flight++;
+	if (c->workload)
+		gn_workload_start(c->workload, (uint64_t)c->failovers << 32 | number,
+				  gn_client_target(c, c->failovers), deadline);
+	else
+		gn_client_start(c, c->requests, number, number, deadline);
+}
+
 static void send_request(struct gn_client *c, uint32_t number, gn_dur lateness)
 {
 	struct gn_client_record r = { .type = GN_CLIENT_REQUEST,
 				      .number = number,
 				      .target = gn_client_target(c, c->failovers),
-				      .latency = lateness };
+				      .latency = lateness,
+				      .operation.t = gn_client_due(c, number) };
 	char cause[64];
 
 	c->lateness[gn_lateness_bucket(lateness)]++;
@@ -136,14 +161,7 @@ static void send_request(struct gn_client *c, uint32_t number, gn_dur lateness)
 			 c->in_flight_max);
 		report_unsent(c, &r, false, cause);
 	} else {
-		const gn_time deadline = planned(c, number) + c->plan->timeout;
-
-		c->in_flight++;
-		if (c->workload)
-			gn_workload_start(c->workload, (uint64_t)c->failovers << 32 | number, r.target,
-					  deadline);
-		else
-			gn_client_start(c, c->requests, number, number, deadline);
+		gn_client_send(c, number);
 	}
 }
 
@@ -393,7 +411,10 @@ static int set_up(struct process *p, struct gn_err *err)
 	r = client_requests_open(c, err);
 	if (r == 0 && c->plan->verify.exchange.kind)
 		r = gn_read_back_open(c, err);
-	return r < 0 ? r : gn_client_prepare(c, err);
+	r = r ?: gn_client_prepare(c, err);
+	if (r == 0)
+		gn_extra_writes_open(c);
+	return r;
 }
 
 static void run(struct process *p)

@@ -73,7 +73,7 @@ struct gn_client_record {
 	gn_dur connect;			   /* as in struct gn_exchange_result */
 	gn_dur lateness_p99, lateness_max; /* GN_CLIENT_DONE: of the client itself */
 	struct {
-		gn_time t; /* since the start of the run */
+		gn_time t; /* since the start of the run; a request and a lost write have it too */
 		uint32_t round;
 		uint8_t function; /* enum gn_op_function; a workload's request has it too */
 		char expected[GN_VALUE_TEXT_SIZE];
@@ -86,12 +86,7 @@ struct gn_client_record {
 
 enum { GN_CLIENT_BATCH = 40, GN_REPLY_MAX = 1 << 20 /* bytes that `expect` sees */ };
 
-/* Return the planned time of a request, since the start of the run. The instances of a client are spread
- * evenly over the interval. */
-static inline gn_time gn_client_planned(const struct gn_client_plan *c, uint32_t instance, uint32_t number)
-{
-	return c->start + (instance - c->first) * c->interval / c->n_nodes + number * c->interval;
-}
+enum { GN_FIRST_EXTRA_WRITE = 900000000 }; /* as the number of a request; no timetable is that long */
 
 struct gn_client_process_options {
 	const struct gn_topology *topology;
@@ -115,6 +110,13 @@ struct gn_acknowledgment {
 	bool found; /* by the read-back */
 };
 
+struct gn_extra_writes {
+	struct gn_timer timer;
+	gn_time stop;	/* the next planned stop of a program, or GN_NEVER */
+	gn_time *times; /* of all extra writes */
+	size_t n, cap;
+};
+
 struct gn_client {
 	const struct gn_client_process_options *o;
 	const struct gn_client_plan *plan;
@@ -131,11 +133,12 @@ struct gn_client {
 	uint32_t failovers;		/* selects the current target */
 	uint32_t *order;		/* the indexes of the plan's targets, in failover order */
 	struct gn_target_set in_state;
-	uint32_t in_flight, in_flight_max;	/* requests of the timetable */
+	uint32_t in_flight, in_flight_max;	/* requests and extra writes */
 	uint64_t lateness[GN_LATENESS_BUCKETS]; /* of the requests */
 	gn_dur lateness_max; /* of a request, or of any timer while requests are in flight */
 	struct gn_acknowledgment *writes;
 	size_t n_writes, cap_writes;
+	struct gn_extra_writes extra;
 	bool has_reported_wait;
 	bool out_of_memory; /* a record or an acknowledgment is missing */
 	struct gn_client_record *queue;
@@ -153,6 +156,12 @@ void gn_client_report_wait(struct gn_client *c, gn_time deadline, const char *fm
 /* Create an exchanger in the client's node and event loop, which @o need not name. */
 int gn_client_exchanger(struct gn_client *c, struct gn_exchanger_options o, struct gn_exchanger **ret,
 			struct gn_err *err);
+
+/* Return when the request or extra write @number was due, since the start of the run. */
+gn_time gn_client_due(const struct gn_client *c, uint32_t number);
+
+/* Send it to the current target. It ends in gn_client_complete(). */
+void gn_client_send(struct gn_client *c, uint32_t number);
 
 /* Report the @result that the request of the timetable with @tag had at the time @now, and fail over if need
  * be. */
@@ -201,6 +210,14 @@ void gn_client_seek_state(struct gn_client *c);
 
 /* Take note of a change of the targets' states, and choose the target again. */
 void gn_client_follow(struct gn_client *c, const struct gn_target_set *in_state);
+
+/* ---- extra_writes.c ---- */
+
+/* Call this last before the client reports that it is ready. */
+void gn_extra_writes_open(struct gn_client *c);
+
+/* Set the timer after each reply. @latency is that of the request, or GN_NEVER if it failed. */
+void gn_extra_writes_plan(struct gn_client *c, gn_dur latency, gn_time now);
 
 /* ---- prepare.c ---- */
 

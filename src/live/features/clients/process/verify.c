@@ -242,12 +242,14 @@ static void conclude(struct gn_read_back *b, bool is_proven)
 	stop_reading(b);
 	for (size_t i = 0; is_proven && i < n; i++) {
 		const struct gn_acknowledgment *w = &c->writes[i];
+		const struct gn_client_record lost = { .type = GN_CLIENT_LOST,
+						       .number = w->number,
+						       .target = w->target,
+						       .latency = w->latency,
+						       .operation.t = gn_client_due(c, w->number) };
 
 		if (!w->found)
-			gn_client_report(c, &(struct gn_client_record){ .type = GN_CLIENT_LOST,
-									.number = w->number,
-									.target = w->target,
-									.latency = w->latency });
+			gn_client_report(c, &lost);
 	}
 	if (!is_proven) {
 		verdict.number =
@@ -278,16 +280,18 @@ static void begin_pass(struct gn_read_back *b, gn_dur delay)
 	gn_timer_set(&c->loop, &b->pause, gn_now() + delay);
 }
 
-/* These writes continue the client's sequence of values, but are not requests of the run. */
+/* These writes continue the client's sequence of values, which keeps c->writes sorted. They are not requests
+ * of the run. */
 static void write_controls(struct gn_read_back *b)
 {
 	struct gn_client *c = b->c;
 	const gn_time deadline = gn_now() + GN_MIN(c->plan->timeout, b->plan->timeout);
+	const uint32_t first = c->extra.n ? GN_FIRST_EXTRA_WRITE + (uint32_t)c->extra.n : c->sent;
 
 	b->write_attempts++;
 	for (uint32_t i = 0; i < CONTROL_WRITES; i++) {
 		const size_t n = c->n_writes - b->n_acknowledged;
-		const uint32_t number = c->sent + (uint32_t)n;
+		const uint32_t number = first + (uint32_t)n;
 
 		add_control(c, number);
 		gn_client_start(c, b->writer, number, 0, deadline);

@@ -80,7 +80,7 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 	gn_rand_init(&rand, w->c->o->topology->seed, GN_RAND_WORKLOAD,
 		     (uint64_t)w->c->o->instance << 32 | number);
 	op.key = draw_key(&rand, w->plan->keys);
-	op.function = draw_function(w, number);
+	op.function = number >= GN_FIRST_EXTRA_WRITE ? GN_OP_ADD : draw_function(w, number);
 	if (!number && plans[GN_OP_READ].weight) /* this reveals data from before the run */
 		op.function = GN_OP_READ;
 	if (op.function == GN_OP_CAS && !*w->seen[op.key].latest)
