@@ -145,6 +145,8 @@ class Scenario:
         high = [end - begin + self.accuracy("any") for begin, end in self.spans(periods)]
         long = {what for what, begin, end in periods if end - begin > 1}
         forgot = sum(line.startswith("forgot") for _, line in output)
+        verbs = {what for what, _, _ in self.faults}  # these power losses keep all data
+        can_lose = "power-off" not in verbs and verbs & {"pause", "kill", "partition", "down"}
 
         def holds(broken, healthy):
             return False if broken else True if healthy and not self.dies else None
@@ -157,7 +159,7 @@ class Scenario:
                     latency=holds(self.kind != "api" and any(what == "frozen" and end - begin > 1.25
                                                              for what, begin, end in periods),
                                   sum(high) < 0.5 and not self.server["work"]),
-                    served=not self.dies, lost=holds(forgot > 3 or self.dies, not forgot))
+                    served=not self.dies, lost=holds(forgot > 3 or self.dies, not forgot and can_lose))
 
     def compare(self, db):
         tally, notes = Counter(), []
