@@ -69,7 +69,8 @@ int gn_examine_exposure(const struct gn_topology *t, const struct gn_check *c, s
 	int r = gn_recorded_faults_read(db, &o.faults, err);
 
 	r = r ?: gn_faults_select(db, &o.faults, GN_OF_CLIENTS(WRITERS), gn_text(c->subject), err);
-	if (!o.faults.n && !may_have_own_faults)
+	/* A run without any fault does not pretend to test more than that the service stores its writes. */
+	if (o.faults.n_every && !o.faults.n && !may_have_own_faults)
 		gn_note(&e->doubt,
 			"no fault could have lost a write; schedule a kill, a power loss or a partition of a server");
 	for (size_t i = 0; !r && i < o.faults.n; i++) {
