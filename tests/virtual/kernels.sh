@@ -30,12 +30,13 @@ ln -sf "$kernel" "$XDG_CACHE_HOME/gossipnet"
 wrapper "$XDG_CACHE_HOME/gossipnet/kernel-9.9-$id" "echo >>$work/boots"
 virtual result uname.yaml
 same "a run uses the newest kernel, and programs see its version" "$(wc -l <boots) $(output result)" "1 $release"
-same "a replay uses the kernel that the result names" "$(gn replay result -q 2>&1 | cut -c-13) $(wc -l <boots)" "replay: exact 1"
+same "a replay uses the kernel that the result names" "$(gn replay result -q 2>&1 | grep -o '^replay: exact') $(wc -l <boots)" "replay: exact 1"
 sql result/run.db "UPDATE meta SET value = '7.0' WHERE key = 'kernel'"
 sql result/run.db "UPDATE output SET line = '7.0'"
+sed -i "s/Linux version $release/Linux version 7.0/" result/inputs
 said=$(gn replay result 2>&1)
 has "without that kernel, it names both" "$said" "ran on Linux 7.0, but the replay uses .*/kernel-9.9-$id .*LINUX=7.0"
-has "it blames the kernel for a difference" "$said" 'but the original ran on another kernel$'
+has "it blames the kernel for a difference" "$said" '^changed: the build of the kernel, from Linux version 7.0'
 
 for version in $(awk '/^[0-9.]+ / { print $1 }' "$top/kernel/sources" | uniq); do
 	same "Linux $version is available" "$("$top/kernel/fetch" linux "$version")" "$version"
