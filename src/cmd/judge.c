@@ -29,8 +29,10 @@ static int judge_file(struct gn_history_file *file, const char *initial, char **
 	bool any[GN_FINDING_VIOLATED + 1] = { false };
 	struct gn_string summary;
 	FILE *f = gn_string_begin(&summary);
+	const size_t all = strlen(initial ?: ""),
+		     n = all && file->has_numbers ? gn_decimal_length(initial, all) : all;
 
-	if (initial && gn_history_intern(first, initial, strlen(initial), &first->initial))
+	if (initial && gn_history_intern(first, initial, n, &first->initial))
 		gn_out_of_memory();
 	for (size_t i = 0; i < file->n; i++)
 		any[gn_consistency_judge(&file->histories[i].h, file->n > 1 ? file->histories[i].set : NULL,

@@ -10,23 +10,28 @@ _Static_assert(GN_ARRAY_LEN(checkers) == GN_N_MODELS, "each model needs a checke
 /* Return why no property of @h can hold, or NULL. */
 static const char *lack_of_evidence(const struct gn_history *h)
 {
-	enum { READ = 1, WRITTEN = 2 };
-	GN_CLEANUP(gn_free_p) uint8_t *by_key = gn_alloc(h->n_texts + 1, sizeof(*by_key));
-	bool any_both = false;
-	uint8_t any = 0;
+	/* By key, the write that was acknowledged first. */
+	GN_CLEANUP(gn_free_p) const struct gn_op **first = gn_alloc(h->n_texts + 1, sizeof(*first));
+	bool any_read = false, any_write = false, any_both = false, any_later = false;
 
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++)
+		if (op->outcome == GN_OP_OK && op->function != GN_OP_READ &&
+		    (!first[op->key] || op->end < first[op->key]->end))
+			first[op->key] = op;
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
-		if (op->outcome != GN_OP_OK)
+		any_write |= op == first[op->key];
+		if (op->outcome != GN_OP_OK || op->function != GN_OP_READ)
 			continue;
-		any |= by_key[op->key] |= op->function == GN_OP_READ ? READ : WRITTEN;
-		any_both |= by_key[op->key] == (READ | WRITTEN);
+		const bool saw_write = h->model == GN_HISTORY_SET ? op->n_ranges : op->value != h->initial;
+
+		any_read = true;
+		any_both |= first[op->key] != NULL;
+		any_later |= first[op->key] && (saw_write || first[op->key]->end < op->start);
 	}
-	if (!(any & READ))
-		return "no read succeeded";
-	if (!(any & WRITTEN))
-		return "no write was acknowledged";
-	if (!any_both)
-		return "no key was both written and read";
+	if (!any_read || !any_write)
+		return any_read ? "no write was acknowledged" : "no read succeeded";
+	if (!any_later)
+		return any_both ? "no read followed a write" : "no key was both written and read";
 	return h->incomplete ? "some operations were not recorded" : NULL;
 }
 

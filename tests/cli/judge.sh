@@ -92,7 +92,15 @@ judged "a string is no number" 1 'got "4 as a number"' < <(op 0 write '[1 "4"]' 
 judged "but a big integer is" 0 holds < <(op 0 write -4 && op 1 read nil ok -4N)
 judged "a refused write may explain a stale read" 1 'holds: nothing invented "own' < <(op 0 write 3 && op 0 write 4 &&
 	op 0 write 3 fail && op 1 read nil ok 3)
-judged "--initial" 0 holds --initial 0 < <(op 1 read nil ok 0 && op 0 write 1)
+judged "--initial" 0 holds --initial 0 < <(op 1 read nil ok 0 && op 0 write 1 && op 1 read nil ok 1)
+judged "1.0 is 1" 0 holds < <(op 0 write 1 && op 0 cas '[1.0 -2.50]' && op 1 read nil ok -2.5)
+judged "also in --initial" 0 holds --initial 0.0 < <(op 1 read nil ok 0.0 && op 0 write 1 && op 1 read 1)
+judged "but 10.0 is not" 1 'got "10"' < <(op 0 write 1 && op 1 read nil ok 10.0)
+judged "and strings keep their zeros" 1 'got "1.0"' < <(op 0 write '"1"' && op 1 read nil ok '"1.0"')
+judged "a read before all writes is no evidence" 3 'no read followed' < <(op 1 read nil && op 0 write 1)
+during_write() { entries '0 invoke write 1' && op 1 read nil ok "$1" && entries '0 ok write 1'; }
+judged "nor is one during the first write" 3 'no read followed' < <(during_write nil)
+judged "unless it sees that write" 0 holds < <(during_write 1)
 judged "escapes are decoded" 0 holds < <(op 0 write '"\u00e9\""' && op 1 read nil ok '"é\u0022"')
 judged "values cannot control the terminal" 1 'got "\?\[2J"' < <(op 0 write 1 && op 1 read nil ok '"\u001b[2J"')
 judged "the contents are counted" 0 'on 2 registers: 2 succeeded, 1 failed, 1 unknown' < <(op 0 write '[:a 1]' &&

@@ -563,9 +563,11 @@ static void compare(const struct trial *t, struct tally *n)
 	gn_history_check(&h, GN_SEARCH_BUDGET, &f);
 	EACH_OP (t, op)
 		EACH_OP (t, read)
-			has_evidence |= !t->incomplete && op->key == read->key &&
-					op->function != GN_OP_READ && read->function == GN_OP_READ &&
-					op->outcome == GN_OP_OK && read->outcome == GN_OP_OK;
+			has_evidence |=
+				!t->incomplete && op->key == read->key && op->function != GN_OP_READ &&
+				read->function == GN_OP_READ && op->outcome == GN_OP_OK &&
+				read->outcome == GN_OP_OK &&
+				(op->end < read->start || strcmp(read->value, t->is_set ? "" : t->initial));
 	for (size_t p = 0; p < GN_N_GUARANTEES; p++) {
 		n->outcomes[p][f.of[p].outcome]++;
 		if (f.of[p].count == expected.count[p] &&

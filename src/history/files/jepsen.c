@@ -137,11 +137,26 @@ static uint32_t integer_length(const struct gn_edn *v)
 	return n > sign ? n : 0;
 }
 
+size_t gn_decimal_length(const char *text, size_t n)
+{
+	const char *point = memchr(text, '.', n);
+
+	for (const char *c = text; point && c < text + n; c++)
+		if (c != point && !isdigit((unsigned char)*c) && (c > text || *c != '-'))
+			return n;
+	while (point && point > text && text + n > point && strchr("0.", text[n - 1]))
+		n--;
+	return n;
+}
+
 /* A store that is given 4 must not return "4", so an integer of the other type gets another text. */
 static int intern_value(struct reader *r, struct gn_history *h, const struct gn_edn *v, uint32_t *ret)
 {
 	const uint32_t n = integer_length(v);
 
+	if (!n && v && v->kind == GN_EDN_SCALAR && !v->is_quoted && r->written == NUMBERS)
+		return gn_history_intern(h, v->text, gn_decimal_length(v->text, v->n), ret) ? fail_memory(r)
+											    : 0;
 	if (!n)
 		return intern(r, h, v, ret);
 	if (r->written != (v->is_quoted ? NUMBERS : STRINGS))
@@ -636,6 +651,7 @@ static int read_histories(struct reader *r, const char *text, size_t n, bool sec
 	if (result)
 		return result;
 	f->doubt = reading.doubt;
+	f->has_numbers = r->written == NUMBERS;
 	for (size_t i = 0; i < f->n; i++) {
 		struct gn_history *h = &f->histories[i].h;
 

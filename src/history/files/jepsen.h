@@ -15,6 +15,7 @@ struct gn_history_file {
 	} * histories;
 	size_t n, cap;
 	const char *doubt; /* NULL, or why the file has a second reading; see order.h */
+	bool has_numbers;  /* its values are cut to their gn_decimal_length() */
 };
 
 /*
@@ -25,3 +26,6 @@ struct gn_history_file {
 int gn_history_file_read(const char *text, size_t n, bool second, struct gn_history_file *ret,
 			 struct gn_err *err);
 void gn_history_file_done(struct gn_history_file *f);
+
+/* Return the length of a decimal such as 1.0 or 1.50 without its needless end, or @n for another text. */
+size_t gn_decimal_length(const char *text, size_t n);

@@ -141,7 +141,7 @@ static void nothing_holds_without_evidence(GN_UNUSED void **state)
 	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 au b; p1 n1 4 5 r1 a; p1 n2 6 7 r1 ab", CONVERGED,
 		 "a write with an unknown outcome may have taken effect between the final reads");
 	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 r a", NO_LOST, "no read at the end succeeded");
-	UNJUDGED(SET, "p1 n1 0 4 a a; p1 n1 2 3 r1 -", NO_LOST,
+	UNJUDGED(SET, "p1 n1 0 1 a b; p1 n1 0 4 a a; p1 n1 2 3 r1 b", NO_LOST,
 		 "a value was still being added when the final reads began");
 	UNJUDGED(SET, "p1 n1 0 1 a a; p1 n1 2 3 r a", NO_FLICKER,
 		 "no replica answered three reads, one after the other");
