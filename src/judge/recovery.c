@@ -26,6 +26,19 @@ static bool is_brief(int64_t begin, int64_t end, const struct final_times *times
 	return begin > times->brief_from && end - begin < GN_BRIEF;
 }
 
+/* Note a doubt, and return true, if the run ended inside a temporary fault that can explain a disturbance
+ * from the time @begin on. A service must recover in spite of a mere delay or loss. */
+static bool doubt_early_end(const struct gn_recorded_faults *f, int64_t begin, struct gn_evidence *e)
+{
+	for (const struct gn_recorded_fault *x = f->all; x < f->all + f->n; x++)
+		if (x->is_unfinished && x->begin <= begin + GN_BRIEF &&
+		    (x->what != GN_ACTION_SET || gn_fault_is_separating(f, x))) {
+			gn_note(&e->doubt, "the run ended during %s; raise the duration", x->title);
+			return true;
+		}
+	return false;
+}
+
 /* ---- clients and programs ---- */
 
 /* Return the kind of request of which none succeeded during the outage @p. */
@@ -189,7 +202,8 @@ static int examine_recovery(const struct gn_observation *o)
 			continue;
 		/* A reply to a request that was still in flight can arrive after the end. */
 		if ((!p->recovered || p->end > o->end) &&
-		    !is_brief(p->begin, p->recovered ? o->end : p->end, &times))
+		    !is_brief(p->begin, p->recovered ? o->end : p->end, &times) &&
+		    !doubt_early_end(&o->faults, p->begin, o->evidence))
 			examine_open_outage(c, p, &times, o->evidence);
 		outages += p->end > times.stretch;
 		down += GN_MAX(p->end, times.stretch) - GN_MAX(p->begin, times.stretch);
@@ -197,7 +211,7 @@ static int examine_recovery(const struct gn_observation *o)
 	/* A service that answers only now and then has short outages, but has not recovered. */
 	const int64_t excess = down - (times.stretch - times.last_fault) / 2;
 
-	if (outages > 2 && excess > 0) {
+	if (outages > 2 && excess > 0 && !doubt_early_end(&o->faults, times.stretch, o->evidence)) {
 		o->evidence->margin = fmax(o->evidence->margin, (double)excess / (double)outages);
 		gn_note(&o->evidence->violation,
 			"the client %s had %d outages after %.3f s, for most of the time", c->name,
@@ -249,7 +263,7 @@ static int examine_agreement(sqlite3 *db, const struct gn_state_history *h, cons
 		gn_note(&e->doubt, "the state %s never had a value", h->name);
 	else if (a.is_divided)
 		gn_note(&e->doubt, "the network is still divided at the end");
-	else
+	else if (!doubt_early_end(h->faults, a.since, e))
 		gn_note(a.last.degree == GN_NODES_DISAGREE ? &e->violation : &e->doubt, "%s", a.last.why);
 	return 0;
 }

@@ -394,6 +394,16 @@ uint32_t gn_fault_log_row(const struct gn_fault_log *log, const struct gn_action
 	return k && k->action == a && k->open ? k->row : GN_NONE;
 }
 
+void gn_fault_log_end(const struct gn_fault_log *log)
+{
+	for (size_t i = 0; i < log->n_known; i++) {
+		GN_CLEANUP(gn_free_p) char *key = gn_format("unfinished_fault_%u", log->known[i].row + 1);
+
+		if (log->known[i].open && log->known[i].action->is_temporary)
+			gn_store_meta_int(log->store, key, 1);
+	}
+}
+
 /* ---- the table choice ---- */
 
 void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,

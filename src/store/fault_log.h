@@ -31,6 +31,9 @@ struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log);
 /* Write the rows of the faults that an action starts, ends or brings back into effect. */
 void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action *e);
 
+/* At the end of the run, record the faults that have not reached their planned end. */
+void gn_fault_log_end(const struct gn_fault_log *log);
+
 /* Return the ID, from 0, of the open row of the fault that @a started, or GN_NONE. */
 uint32_t gn_fault_log_row(const struct gn_fault_log *log, const struct gn_action *a);
 

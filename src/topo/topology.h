@@ -182,8 +182,9 @@ struct gn_action {
 	/* ID of the fault that the action starts or, with .ends, ends; see schedule/active_faults.h. */
 	uint32_t fault;
 	bool ends;
-	bool optional; /* the limit of a container, which runs without it if there are no cgroups, as in
-			  Docker */
+	bool is_temporary; /* its entry gives the fault an end, which may lie after that of the run */
+	bool optional;	   /* the limit of a container, which runs without it if there are no cgroups, as in
+			      Docker */
 	/* The position of the action's entry in the schedule, from 1; 1 for a manual action; 0 for the limits
 	 * and delayed starts under `nodes:`. */
 	uint32_t entry;

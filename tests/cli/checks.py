@@ -45,6 +45,14 @@ INSERT INTO gap(t_ns, entry, kind, subject, problem) VALUES(2e9, 1, 'futile acti
 DAMAGE = "INSERT INTO disk_damage VALUES(%g, 1, '%s', NULL, 0);"
 KEPT = dict(faults=[fault(2, 3, "power-off", [(N1, None)])], sql=DAMAGE % (2e9, "all kept"))
 POLLED = "UPDATE state_source SET kind = 'command', interval_ns = %g"
+UNFINISHED = "INSERT INTO meta VALUES('unfinished_fault_%d', 1);"
+LEARNER = ROLES[:2] + [(N3, -1, "Learner")]
+
+
+def views(*changes):
+    """All nodes show the same values at these times. "none" is the value of the key otherwise."""
+    return dict(states=[(n, t, value) for t, value in changes for n in (N1, N2, N3)],
+                sql="INSERT INTO meta VALUES('otherwise_role', 'none')")
 
 
 def gap(t=1e9, node="NULL", entry="NULL", hides="all", causes=""):
@@ -225,7 +233,10 @@ CASES = {
         (FAILED, "1.5", dict(states=ROLES + [(N2, 3.2, "candidate"), (N2, 3.5, "follower")],
                              faults=[fault(2, 6, nodes=[(C, None)]), fault(3.1, 5, nodes=[(C, None)])])),
         (UNJUDGED, "no fault", dict(sql=TRAFFIC)),
-        (UNJUDGED, "no fault", CALM)],
+        (UNJUDGED, "no fault", CALM),
+        (UNJUDGED, "", views((-1, "a"), (2.1, "none"))),
+        (PASSED, "", views((-1, "a"), (2.1, "none"), (2.2, "b"))),
+        (PASSED, "", dict(states=LEARNER))],
     "max_needless_elections: 0": [
         (PASSED, "", dict(states=ROLES + [(N2, 2.5, "leader"), (N1, 4.1, "follower")], **SPLIT)),
         (FAILED, "n1 was deposed at 6.00 s", dict(states=DEPOSED, **CALM)),
@@ -280,6 +291,14 @@ CASES = {
         (UNJUDGED, "never showed a leader", dict(states=[(n, -1, "follower") for n in (N1, N2, N3)])),
         (UNJUDGED, "no state was a role", dict(states=[(n, -1, "up") for n in (N1, N2, N3)]))],
     "eventually: agreed": [
+        (UNJUDGED, "no reply matches", views((-1, "none"))),
+        (UNJUDGED, "no reply matches", views((-1, "none"), (1, "a"), (2.5, "none"))),
+        (PASSED, "", views((-1, "a"), (2.5, "none"), (4, "b"))),
+        (PASSED, "", views((-1, "none"), (2.5, "a"), (4, "none"))),
+        (PASSED, "", dict(states=LEARNER)),
+        (FAILED, "is 0 instead of 1", dict(states=LEARNER + DEAD[3:], **KILL)),
+        (FAILED, '"learner" at n3', dict(states=ROLES + [(N3, 3, "learner")])),
+        (UNJUDGED, "ended during kill", dict(states=DEAD, sql=UNFINISHED % 1, **KILL)),
         (PASSED, "", dict(states=DEPOSED)),
         (PASSED, "", dict(states=ROLES + [(N2, 9.1, "candidate")])),
         (UNJUDGED, "4 new leaders", dict(states=ROLES + [
@@ -307,6 +326,12 @@ CASES = {
         (UNJUDGED, "no node", dict(states=ROLES + [(n, 5, "stopped") for n in (N1, N2, N3)])),
         (UNJUDGED, "still divided", dict(faults=[fault(2, None, *SPLIT["faults"][0][2:])]))],
     "eventually: served": [
+        (UNJUDGED, "ended during kill", dict(clients=[client(down=(2, 10))], sql=UNFINISHED % 1, **KILL)),
+        (PASSED, "", dict(clients=[client(down=(2, 3))], sql=UNFINISHED % 1, **KILL)),
+        (FAILED, "after 2.0", dict(clients=[client(down=(2, 10))], **KILL)),
+        (FAILED, "after 2.0", dict(clients=[client(down=(2, 10))], sql=LOSS % 10 + UNFINISHED % 1)),
+        (FAILED, "after 2.0",
+         dict(clients=[client(down=(2, 10))], faults=KILL["faults"] + [fault(8)], sql=UNFINISHED % 2)),
         (PASSED, "", dict(clients=[client(down=(2, 9))])),
         (UNJUDGED, "succeeded after 9.05", dict(clients=[client(down=(9.1, 10))])),
         (PASSED, "", dict(sql=FAILS % "rowid % 20 = 0")),

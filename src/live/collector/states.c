@@ -297,12 +297,15 @@ static void add_node(struct gn_live_states *s, uint32_t id, const struct gn_prog
 		const struct gn_state_plan *plan = &program->states[i];
 		const char *kind =
 			gn_state_is_polled(plan) ? gn_client_kinds[plan->poll.kind].name : "output";
+		GN_CLEANUP(gn_free_p) char *key = gn_format("otherwise_%s", plan->name);
 
 		gn_store_row(s->collector->store, GN_TABLE_STATE_SOURCE,
 			     GN_ROW(gn_id(id), gn_text(plan->name), gn_text(kind),
 				    gn_state_is_polled(plan) ? gn_integer((int64_t)plan->every) : GN_NULL,
 				    gn_text(plan->leader),
 				    plan->leaders ? gn_integer(plan->leaders) : GN_NULL));
+		if (plan->otherwise)
+			gn_store_meta(s->collector->store, key, plan->otherwise);
 	}
 	follow_health(s, &s->nodes[s->n - 1]);
 }

@@ -128,13 +128,32 @@ static bool is_campaigning(const char *role)
 	return strcasestr(role, "candidate") || !strcasecmp(role, "looking");
 }
 
+/* The value of `otherwise` can mean "no failed node" as well as "no leader". It is healthy if all nodes had
+ * it before the faults, and if the pattern is known to match at other times. */
+static bool is_fallback_healthy(const struct gn_state_history *h)
+{
+	const int64_t calm = h->faults->n ? h->faults->all->begin - GN_RECORDING_DELAY : INT64_MIN;
+	bool was_usual = false, had_match = false;
+
+	for (size_t i = 0; i < h->n; i++) {
+		const struct gn_state_change *c = gn_state_before(&h->nodes[i], calm);
+
+		if (c->value && !c->is_fallback)
+			return false;
+		was_usual |= c->is_fallback;
+		had_match |= h->nodes[i].had_match;
+	}
+	return was_usual && had_match;
+}
+
 /* Examine whether the nodes that count agree just before @t. A node proves no disagreement until it has shown
  * the state. */
 static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 {
 	const struct gn_state_history *h = s->h;
 	const char *value = NULL, *holder = NULL, *silent = NULL;
-	int64_t leaders = 0;
+	int64_t leaders = 0, nonvoters = 0;
+	bool is_fallback = false;
 
 	for (size_t i = 0; i < h->n && ret->degree != GN_NODES_DISAGREE; i++) {
 		const struct gn_state_change *c = gn_state_before(&h->nodes[i], t);
@@ -148,9 +167,12 @@ static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 			note(ret, GN_NODES_DISAGREE, "%s is running, but its %s has no value", name, h->name);
 		} else if (c->is_leader) {
 			leaders++;
+		} else if (c->is_nonvoter && h->leaders) {
+			nonvoters++;
 		} else if (!value) {
 			value = c->value;
 			holder = name;
+			is_fallback = c->is_fallback;
 		} else if (strcmp(value, c->value)) {
 			const size_t skip = shared_prefix(value, c->value);
 			const char *dots = skip ? "..." : "";
@@ -161,7 +183,7 @@ static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 	}
 	if (silent && leaders <= h->leaders)
 		note(ret, GN_NODES_MAY_DISAGREE, "%s has not shown its %s since it started", silent, h->name);
-	else if (!value && !leaders)
+	else if (!value && !leaders && !nonvoters)
 		note(ret, GN_NODES_MAY_DISAGREE, "no node with the state %s is running at the end", h->name);
 	else if (leaders != h->leaders)
 		note(ret, GN_NODES_DISAGREE, "%s: the number of leaders is %" PRId64 " instead of %" PRId64,
@@ -169,6 +191,10 @@ static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 	else if (leaders && value && is_campaigning(value))
 		note(ret, GN_NODES_DISAGREE, "%s: no node follows the leader; %s is \"%.60s\"", h->name,
 		     holder, value);
+	else if (!leaders && is_fallback && !is_fallback_healthy(h))
+		note(ret, GN_NODES_MAY_DISAGREE,
+		     "%s is \"%.60s\" only because no reply matches; if that is healthy, extend \"match\"",
+		     h->name, value);
 	if (value && ret->degree != GN_NODES_DISAGREE)
 		examine_view(s, value, holder, ret);
 }

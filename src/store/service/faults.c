@@ -73,7 +73,8 @@ int gn_recorded_faults_read(sqlite3 *db, struct gn_recorded_faults *ret, struct 
 	int r = 0;
 
 	GN_EACH_ROW (q, db,
-		     "SELECT id, t_ns, until_ns, delay_ns, jitter_ns, what, title FROM fault"
+		     "SELECT id, t_ns, until_ns, delay_ns, jitter_ns, what, title,"
+		     " 'unfinished_fault_' || id IN (SELECT key FROM meta) FROM fault"
 		     " LEFT JOIN fault_delay ON fault = id ORDER BY t_ns, id",
 		     GN_NO_ARGS, r, err) {
 		const enum gn_action_what what = gn_verb_named(gn_db_string(q, 5));
@@ -86,6 +87,7 @@ int gn_recorded_faults_read(sqlite3 *db, struct gn_recorded_faults *ret, struct 
 			.jitter = gn_time_column(q, 4),
 			.what = what < GN_N_VERBS ? what : GN_ACTION_SIGNAL, /* which may have any effect */
 			.title = gn_strdup(gn_db_string(q, 6)),
+			.is_unfinished = sqlite3_column_int(q, 7),
 		};
 	}
 	ret->all = gn_alloc(ret->n_every, sizeof(*ret->all));

@@ -15,7 +15,7 @@ struct gn_recorded_fault {
 	int64_t delay, jitter;	/* see the table fault_delay; otherwise 0 */
 	enum gn_action_what what;
 	char *title;
-	bool is_related;
+	bool is_related, is_unfinished; /* the latter if the run ended before its planned end */
 };
 
 /* A node on which a fault acts. @sides has a bit for each part of a partition, set of a cut or end of a link

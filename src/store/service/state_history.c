@@ -7,6 +7,7 @@
 
 /* Nodes need not agree on their health, and it has no leaders. */
 #define IS_COMPARED "kind IS NOT 'healthcheck'"
+#define NONVOTERS   " learner observer observing nonvoter non-voter "
 
 const struct gn_state_change *gn_state_before(const struct gn_state_holder *node, int64_t t)
 {
@@ -58,12 +59,13 @@ static int read_nodes(sqlite3 *db, struct gn_arena *arena, struct gn_state_histo
 }
 
 /* A program that has printed no role yet is not a leader, but one that has not been polled yet may be.
- * The last column says that the state is a role, so that followers without any leader do not agree. */
+ * Column 8 says that the state is a role, so that followers without any leader do not agree. */
 static const char changes_sql[] =
 	"SELECT node, min(ifnull(earliest_ns, t_ns), t_ns), t_ns, value,"
 	" ifnull(reason, '') NOT IN ('stopped', 'paused'), value = leader,"
 	" reason = 'no reply' OR (reason = 'starting' AND kind != 'output'), reason = 'starting',"
-	" lower(value) IN (lower(leader), 'follower', 'candidate')"
+	" lower(value) IN (lower(leader), 'follower', 'candidate'),"
+	" value = (SELECT meta.value FROM meta WHERE key = 'otherwise_' || name)"
 	" FROM state JOIN state_source USING (node, name) WHERE name = ? ORDER BY node, t_ns, state.rowid";
 
 static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_history *h, struct gn_err *err)
@@ -76,7 +78,8 @@ static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_his
 					     .t = sqlite3_column_int64(q, 2),
 					     .is_running = sqlite3_column_int(q, 4),
 					     .is_leader = sqlite3_column_int(q, 5),
-					     .is_starting = sqlite3_column_int(q, 7) };
+					     .is_starting = sqlite3_column_int(q, 7),
+					     .is_fallback = sqlite3_column_int(q, 9) };
 
 		while (i < h->n && h->nodes[i].id < sqlite3_column_int64(q, 0))
 			i++;
@@ -86,6 +89,9 @@ static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_his
 
 		c.may_be_leader = c.is_leader || sqlite3_column_int(q, 6);
 		c.value = copy_column(arena, q, 3);
+		node->was_voter |= c.is_leader || gn_is_one_of(c.value ?: "", " follower following ");
+		c.is_nonvoter = !node->was_voter && gn_is_one_of(c.value ?: "", NONVOTERS);
+		node->had_match |= c.value && !c.is_fallback;
 		*GN_APPEND(node->changes, node->n, node->cap) = c;
 		node->had_value |= c.value != NULL;
 		if (sqlite3_column_int(q, 8) && !h->leaders)

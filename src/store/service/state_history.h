@@ -12,6 +12,8 @@ struct gn_state_change {
 	bool is_leader;
 	bool may_be_leader; /* also true if a running node did not answer */
 	bool is_starting;   /* the node has not shown the state since it started */
+	bool is_fallback;   /* the value is that of the key `otherwise` */
+	bool is_nonvoter;   /* a learner or the like, which has never had the role of a voter */
 };
 
 struct gn_state_holder {
@@ -19,7 +21,7 @@ struct gn_state_holder {
 	const char *name, *ip;		 /* ip may be NULL */
 	struct gn_state_change *changes; /* in order of time; the node is stopped before the first */
 	size_t n, cap;
-	bool had_value;
+	bool had_value, had_match, was_voter;
 };
 
 struct gn_state_history {

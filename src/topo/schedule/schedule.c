@@ -37,6 +37,7 @@ void gn_schedule_add(struct gn_schedule *s, const struct gn_action *a)
 		d->action.fault = d->number;
 	d->action.entry = s->entry;
 	d->action.after = s->after;
+	d->action.is_temporary = s->raw->lasting.at || s->raw->down_for.at;
 	gn_schedule_set_crash_options(s, &d->action);
 	if (!gn_entry_is_endless(s->raw))
 		gn_schedule_extend(s, a->at);
