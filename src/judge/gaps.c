@@ -163,9 +163,13 @@ int gn_apply_gaps_to_test(sqlite3 *db, struct gn_evidence *e, struct gn_err *err
 	GN_CLEANUP(gn_recorded_gaps_done) struct gn_recorded_gaps gaps = { 0 };
 	const int r = gn_recorded_gaps_read(db, &gaps, err);
 
-	for (size_t i = 0; i < gaps.n; i++)
+	for (size_t i = 0; i < gaps.n; i++) {
 		if (gaps.all[i].hides == GN_SCOPE_ALL || gaps.all[i].hides == GN_SCOPE_TEST)
 			gn_note(&e->doubt, "%s", gaps.all[i].text);
+		if (gaps.all[i].causes == GN_SCOPE_TEST && e->violation.exists)
+			gn_note(&e->excuse, "%s; this may have caused the result: %s", gaps.all[i].text,
+				e->violation.text);
+	}
 	return r;
 }
 

@@ -26,6 +26,9 @@ void gn_examine_readiness(const struct gn_final_program *p, struct gn_evidence *
 		gn_note(&e->violation, "the program of %s is not ready", name);
 	else if (p->status == GN_FINALLY_UNREADY)
 		gn_note(&e->doubt, "the health check of %s needs more time after the last fault", name);
+	else if (p->has_closed_port)
+		gn_note(&e->violation, "the program of %s no longer listens on port %u", name,
+			p->node->program->ready.port);
 	else if (p->is_failing && p->has_current_health)
 		gn_note(&e->doubt,
 			"the latest health probe of %s has failed; raise the duration, or lower its retries",

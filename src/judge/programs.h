@@ -14,6 +14,7 @@ struct gn_final_program {
 	bool has_restarted;	 /* in the final stretch */
 	bool has_current_health; /* its health check, if any, has had the time to notice a recovery */
 	bool is_failing;	 /* its latest health probe */
+	bool has_closed_port;	 /* that of its `ready` condition, after it had met that */
 };
 
 void gn_examine_readiness(const struct gn_final_program *p, struct gn_evidence *e);

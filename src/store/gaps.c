@@ -60,6 +60,16 @@ static const struct kind {
 		"give it \"ready\" or \"healthcheck\"", .causes = GN_SCOPE_TIMING },
 	[GN_GAP_NAME_SERVER] = { "dead name server", "has exited, so nodes could no longer resolve names",
 		"repeat the run", .causes = GN_SCOPE_PROGRESS },
+	[GN_GAP_DEAD_FORWARDER] = { "dead port forwarder", "closed early, because their forwarder died",
+		"repeat the run", .hides = GN_SCOPE_TEST, .causes = GN_SCOPE_TEST },
+	[GN_GAP_FULL_FORWARDER] = { "full port forwarder", "reset the connections above their limit",
+		"open fewer at once, or run the client in a node", .causes = GN_SCOPE_TEST },
+	[GN_GAP_MISSING_MULTICAST] = { .name = "missing multicast", "did not reach all nodes",
+		"if your programs need it or broadcast, run `modprobe -a bridge vxlan`" },
+	[GN_GAP_UNRESTORED_ROUTES] = { "unrestored routes", "did not get its routes back with its interface",
+		"see the run's log for the cause", .causes = GN_SCOPE_PROGRESS },
+	[GN_GAP_REPLACED_FAULT] = { .name = "replaced fault", "was cut short by a later one",
+		"if that is not intended, let it end first" },
 	[GN_GAP_UNRECORDED_TRAFFIC] = { .name = "unrecorded traffic", "is incomplete, so every fault counts as related" },
 	[GN_GAP_FILE_OFF_DISK] = { "file off the disk", "was spared by the power loss, because it is not on the real disk",
 		"keep the node's files in a volume of its own", .hides = GN_SCOPE_ALL },
@@ -86,6 +96,11 @@ static const struct kind {
 void gn_store_gap(struct gn_store *s, struct gn_gap gap)
 {
 	gn_store_row(s, GN_TABLE_GAP, ROW_OF(gap, kinds[gap.kind]));
+}
+
+void gn_store_untimed_gap(struct gn_store *s, enum gn_gap_kind kind, uint32_t node, const char *subject)
+{
+	gn_store_gap(s, (struct gn_gap){ kind, GN_GAP_UNTIMED, node, .subject = subject });
 }
 
 int gn_db_add_gap(sqlite3 *db, struct gn_gap gap, struct gn_err *err)

@@ -38,6 +38,11 @@ enum gn_gap_kind {
 	GN_GAP_UNENFORCED_LIMIT,
 	GN_GAP_UNPROBED_ROLL,
 	GN_GAP_NAME_SERVER,
+	GN_GAP_DEAD_FORWARDER,
+	GN_GAP_FULL_FORWARDER,
+	GN_GAP_MISSING_MULTICAST,
+	GN_GAP_UNRESTORED_ROUTES,
+	GN_GAP_REPLACED_FAULT,
 	GN_GAP_UNRECORDED_TRAFFIC,
 	GN_GAP_FILE_OFF_DISK,
 	GN_GAP_IO_URING,
@@ -65,7 +70,7 @@ enum gn_gap_scope {
 /* Why the limit of a container was not applied. */
 #define GN_NO_CGROUPS "this user cannot create cgroups"
 
-/* The remedy for every limit of the model of a disk. A hunt looks for this text in the error of a run. */
+/* The remedy for every limit of the model of a disk. */
 #define GN_USE_REAL_DISK   "give the node a real disk with \"disk: ext4\""
 #define GN_WANTED_IO_URING "asked for io_uring, which modeled disk faults turn off"
 
@@ -80,6 +85,7 @@ struct gn_gap {
 };
 
 void gn_store_gap(struct gn_store *s, struct gn_gap gap);
+void gn_store_untimed_gap(struct gn_store *s, enum gn_gap_kind kind, uint32_t node, const char *subject);
 
 /* Like gn_store_gap(), for a run that has ended. Return: 0 or -Exxx. */
 int gn_db_add_gap(sqlite3 *db, struct gn_gap gap, struct gn_err *err);

@@ -90,6 +90,7 @@ kill $main
 wait $main
 same "only a manual partition that reconnects nodes draws a warning" \
 	"$(grep -c 'replaces one that still lasts, and so reconnects a and b' hand.log)" 1
+same "and is a gap" "$(sql hand/run.db "SELECT count(*) FROM gap WHERE kind = 'replaced fault'")" 1
 same "gossip sent without a route does not affect the verdict" \
 	"$(sql hand/run.db "SELECT verdict FROM fidelity WHERE what = 'send_errors'")" valid
 

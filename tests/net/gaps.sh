@@ -57,6 +57,13 @@ try mistyped-beside-right-port 'unjudged idle port fault' 'set: [n1, n2], port: 
 	'set: [n1, n2], port: 80, delay: 1ms' "$connect"
 try masked 'unjudged masked fault' 'set: [n1, n2], delay: 9ms' 'set: network, delay: 1ms' "$connect"
 try masked-for-a-while passed 'at: 0s, set: [n1, n2], delay: 9ms' 'at: 0s, set: network, delay: 0s, for: 1s' "at: 2s, $connect"
+slow='disk: slow, node: n1, sync_delay'
+try masked-disk 'unjudged masked fault' "$slow: 50ms" "$slow: 1ms" "$sync"
+try harsher-disk passed "$slow: 1ms" "$slow: 50ms" "$sync"
+try disk-masked-later passed "$slow: 50ms" "$sync" "$slow: 1ms" "$sync"
+try disk-masked-for-a-while passed "at: 0s, $slow: 50ms" "at: 0s, $slow: 1ms, for: 1s" "$sync" \
+	"at: 2s, $sync"
+try replaced-roll 'passed replaced fault' 'at: 0s, roll: n, settle: 1m' 'at: 1s, roll: n, settle: 0s'
 try right-port passed 'set: [n1, n2], port: 80, delay: 1ms' "$connect"
 try mapping passed 'node: n1, run: /usr/bin/python3 use.py map' "$loss"
 try sqlite passed 'node: n1, run: /usr/bin/python3 use.py wal' "$loss"

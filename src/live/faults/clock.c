@@ -211,11 +211,9 @@ void gn_faults_end_clocks(struct gn_live_faults *c)
 		const char *name = c->o.topology->nodes[v].name;
 
 		if (n->has_drifted && n->settings->has_periodic_timer)
-			gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_PERIODIC_TIMER, GN_GAP_UNTIMED, v,
-								  .subject = name });
+			gn_store_untimed_gap(c->o.store, GN_GAP_PERIODIC_TIMER, v, name);
 		if (n->changed && n->settings->has_missed_wait)
-			gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_MISSED_WAIT, GN_GAP_UNTIMED, v,
-								  .subject = name });
+			gn_store_untimed_gap(c->o.store, GN_GAP_MISSED_WAIT, v, name);
 	}
 }
 

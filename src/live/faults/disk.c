@@ -13,7 +13,10 @@ struct active {
 	struct gn_disk_rule *rule;
 	uint64_t matched, failed; /* the calls that the rule had counted before the fault began */
 	int64_t t;
-	uint32_t entry; /* see gn_no_effect_entry() */
+	uint32_t entry;	    /* see gn_no_effect_entry() */
+	uint64_t at, after; /* as in struct gn_action */
+	uint64_t seen;	    /* like @matched, at the last change of the node's faults */
+	bool has_applied;   /* it met a call while no milder fault overrode it */
 };
 
 struct gn_node_disk {
@@ -50,6 +53,20 @@ static uint64_t count_calls(const struct gn_disk_fault *f, const _Atomic uint64_
 	return n;
 }
 
+/* Credit @f with its latest calls, if the rule is at least as harsh as one of its settings. */
+static void credit_calls(struct active *f)
+{
+	const struct gn_disk_fault *own = &f->fault;
+	const uint64_t calls = count_calls(own, f->rule->matched);
+	bool applies = own->write_rate_bps && f->rule->write_rate_bps <= own->write_rate_bps;
+
+	for (size_t i = 0; i < GN_DISK_ACCESSES; i++)
+		applies |= (own->error_ppm[i] && f->rule->error_ppm[i] >= own->error_ppm[i]) ||
+			   (own->delay[i] && f->rule->delay[i] >= own->delay[i]);
+	f->has_applied |= own->is_full || (applies && calls > f->seen);
+	f->seen = calls;
+}
+
 /* Record what the disk fault @f has done. */
 static void record_effect(struct gn_live_faults *c, uint32_t node, const struct active *f)
 {
@@ -59,7 +76,9 @@ static void record_effect(struct gn_live_faults *c, uint32_t node, const struct 
 	const uint64_t failed = count_calls(&f->fault, f->rule->failed) - f->failed;
 	const bool is_filled =
 		c->disks[node].device && f->fault.is_full; /* the device does not see what fails */
-	const bool is_unused = !is_filled && count_calls(&f->fault, f->rule->matched) == f->matched;
+	const bool is_unused = !is_filled && f->seen == f->matched;
+	const bool is_masked = !is_unused && !f->has_applied;
+	const enum gn_gap_kind gap = is_masked ? GN_GAP_MASKED_FAULT : GN_GAP_IDLE_DISK_FAULT;
 	bool has_errors = false;
 
 	for (enum gn_disk_access access = 0; access < GN_DISK_ACCESSES; access++) {
@@ -69,17 +88,18 @@ static void record_effect(struct gn_live_faults *c, uint32_t node, const struct 
 	}
 	if (f->fault.is_full && !is_unused)
 		gn_store_damage(c->o.store, f->t, node, GN_DAMAGE_FILLED, "", 0);
-	const char *why = !is_unused	   ? "by chance, no call failed"
+	const char *why = is_masked	   ? "a later, milder fault overrode it"
+			  : !is_unused	   ? "by chance, no call failed"
 			  : *f->fault.path ? "the program made no such call on a file that matches \"path\""
 			  : c->disks[node].device ? "nothing was written to the device"
 						  : "the program made no such call";
 
-	if (has_errors ? failed : !is_unused)
+	if (!is_masked && (has_errors ? failed : !is_unused))
 		gn_no_effect_hit(&c->futile, f->entry);
 	else
-		gn_no_effect_record(&c->futile, (struct gn_futile_action){
-							GN_GAP_IDLE_DISK_FAULT, f->t, f->entry, node, "disk",
-							c->o.topology->nodes[node].name, why });
+		gn_no_effect_record(&c->futile,
+				    (struct gn_futile_action){ gap, f->t, f->entry, node, "disk",
+							       c->o.topology->nodes[node].name, why });
 }
 
 /* Return the rule for @path, or else one that is not active, or NULL. */
@@ -137,9 +157,13 @@ int gn_faults_check_disk(struct gn_live_faults *c, const struct gn_action *a, ui
 static void begin_fault(struct gn_live_faults *c, struct gn_node_disk *n, const struct gn_action *a,
 			int64_t t)
 {
-	struct active f = { a->fault, *a->disk, find_rule(n, a->disk->path), .t = t };
+	struct active f = { a->fault, *a->disk, find_rule(n, a->disk->path), .t = t, .at = a->at, a->after };
 
-	f.matched = count_calls(&f.fault, f.rule->matched);
+	/* A call can slip between two faults that are due together. */
+	for (struct active *old = n->faults; old < n->faults + n->n; old++)
+		if (old->at != a->at || old->after != a->after || t - old->t > (int64_t)(50 * GN_MSEC))
+			credit_calls(old);
+	f.seen = f.matched = count_calls(&f.fault, f.rule->matched);
 	f.failed = count_calls(&f.fault, f.rule->failed);
 	f.entry = gn_no_effect_entry(&c->futile, a, a->fault >= c->o.topology->n_actions && !a->choice);
 	*GN_APPEND(n->faults, n->n, n->cap) = f;
@@ -151,11 +175,13 @@ static void end_faults(struct gn_live_faults *c, uint32_t node, uint32_t number)
 	struct gn_node_disk *n = &c->disks[node];
 	size_t kept = 0;
 
-	for (size_t i = 0; i < n->n; i++)
+	for (size_t i = 0; i < n->n; i++) {
+		credit_calls(&n->faults[i]);
 		if (number == GN_NONE || n->faults[i].number == number)
 			record_effect(c, node, &n->faults[i]);
 		else
 			n->faults[kept++] = n->faults[i];
+	}
 	n->n = kept;
 }
 
@@ -187,6 +213,7 @@ void gn_faults_end_disks(struct gn_live_faults *c)
 	for (uint32_t v = 0; c->disks && v < c->o.topology->n_nodes; v++)
 		end_faults(c, v, GN_NONE);
 	gn_no_effect_conclude(&c->futile, GN_GAP_IDLE_DISK_FAULT);
+	gn_no_effect_conclude(&c->futile, GN_GAP_MASKED_FAULT);
 }
 
 void gn_faults_disks_done(struct gn_live_faults *c)

@@ -63,8 +63,7 @@ static void record_idle_drops(struct gn_live_faults *c)
 			continue;
 		GN_CLEANUP(gn_free_p) char *subject = gn_format("drop-next %s", t->nodes[node].name);
 
-		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_IDLE_NETWORK_FAULT, GN_GAP_UNTIMED, node,
-							  .subject = subject });
+		gn_store_untimed_gap(c->o.store, GN_GAP_IDLE_NETWORK_FAULT, node, subject);
 	}
 }
 
@@ -117,6 +116,7 @@ int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 	record_unpublished(c);
 	warn_of_late_faults(c);
 	record_unreached(c);
+	gn_fault_log_end(c->log);
 	const int r = write_drops(c, err);
 	if (r)
 		return r;

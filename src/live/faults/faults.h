@@ -128,7 +128,7 @@ struct gn_measure gn_live_faults_lateness(const struct gn_live_faults *c);
 const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faults *c, gn_time *ret_since);
 
 /* Return the evidence for the check `eventually: ready`, as if the run ended now. */
-struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c);
+struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c, bool with_ports);
 
 /* Return the current shaping settings (delay, loss, rate and so on) of one direction of a link. @direction
  * is 2 * the link's index + the sending end (0 or 1). */

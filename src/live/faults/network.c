@@ -156,8 +156,11 @@ static void warn_if_replacing(const struct gn_live_faults *c, const struct gn_ac
 	const struct gn_fault *current = gn_active_fault_at(c->planned, GN_FAULT_PARTITION, 0);
 	uint32_t nodes[2];
 
-	if (current && GN_MAX(current->number, a->fault) >= t->n_actions &&
-	    gn_find_reconnected(t, &current->sides->reach, &a->sides->reach, nodes))
+	if (!current || !gn_find_reconnected(t, &current->sides->reach, &a->sides->reach, nodes))
+		return;
+	gn_store_gap(c->o.store,
+		     (struct gn_gap){ GN_GAP_REPLACED_FAULT, elapsed(c), GN_NONE, .subject = "a partition" });
+	if (GN_MAX(current->number, a->fault) >= t->n_actions)
 		gn_log(GN_LOG_WARNING,
 		       "the partition at %.3f s replaces one that still lasts, and so reconnects %s and %s; "
 		       "use \"cut\", which adds to a partition",

@@ -224,8 +224,11 @@ int gn_rolls_advance(struct gn_live_faults *c, struct gn_roll *roll, gn_time at,
 		return 1;
 	if (roll->phase == PHASE_STOPPING)
 		return gn_faults_must_wait(c, &roll->step[1]) ? 1 : execute(c, roll, at, err);
-	if (roll->is_superseded)
+	if (roll->is_superseded) {
+		gn_store_gap(c->o.store, (struct gn_gap){ GN_GAP_REPLACED_FAULT, (int64_t)at, GN_NONE,
+							  .subject = "a roll" });
 		return stop(c, roll, "a later roll of the same nodes has replaced it", false);
+	}
 	const struct gn_action *crashed = find_crashed(c, roll);
 	struct gn_err why;
 

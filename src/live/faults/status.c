@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Answers questions about the present status of nodes: whether they are ready, meet an awaited condition, or
  * are still changing after a manual fault. Test suites ask them, and so does the final check of readiness. */
+#include <sched.h>
 #include <signal.h>
 #include <string.h>
 
@@ -9,9 +10,11 @@
 #include "live/control/entry.h"
 #include "live/faults/injector.h"
 #include "live/faults/programs.h"
+#include "live/netlink/namespace.h"
 #include "live/node/program/health.h"
 #include "live/node/program/process.h"
 #include "topo/states.h"
+#include "util/proc.h"
 
 const char *const gn_node_status_names[GN_NODE_STATUSES] = { "ready", "unready", "paused", "stopped",
 							     "completed" };
@@ -55,7 +58,22 @@ static bool has_current_health(const struct gn_live_faults *c, uint32_t node)
 	return !h.check.command || elapsed(c) >= (int64_t)(c->last_action + h.check.start_period + delay);
 }
 
-struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c)
+/* Some servers open a new listener after each connection, so the port must stay closed for 200 ms. */
+static bool has_closed_port(const struct gn_live_faults *c, uint32_t node)
+{
+	const unsigned port = c->o.topology->nodes[node].program->ready.port;
+	GN_NETNS_GUARD home = { .fd = -1 };
+
+	if (!port || !gn_is_local(c->o.topology, node) || gn_netns_guard_open(&home, NULL) ||
+	    setns(gn_network_netns(c->o.network, node), CLONE_NEWNET))
+		return false;
+	for (int retries = 20; !gn_port_is_open(port); usleep(10000))
+		if (!retries--)
+			return true;
+	return false;
+}
+
+struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c, bool with_ports)
 {
 	struct gn_evidence e = { 0 };
 	const int64_t stretch = gn_final_stretch((int64_t)c->last_action, elapsed(c));
@@ -80,6 +98,8 @@ struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c)
 			.has_restarted = gn_collector_has_restarted(c->o.collector, v, stretch),
 			.has_current_health = has_current_health(c, v),
 			.is_failing = (unsigned)gn_faults_progress(c, v) & GN_PROGRAM_FAILING,
+			.has_closed_port = with_ports && status == GN_STATUS_READY && !e.violation.exists &&
+					   has_closed_port(c, v),
 		};
 
 		gn_examine_readiness(&p, &e);

@@ -148,8 +148,7 @@ static void save(struct gn_feature *f)
 		gn_store_node_stat(e->store, v, "syncs_left_out", (int64_t)readers[v].syncs_left_out);
 	}
 	if (e->ended && check_health(f, NULL) < 0)
-		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_FAILED_DISK, GN_GAP_UNTIMED, GN_NONE,
-							.subject = "a real disk" });
+		gn_store_untimed_gap(e->store, GN_GAP_FAILED_DISK, GN_NONE, "a real disk");
 	if (gn_disks_save(e->support.disks, &why) < 0 && e->ended)
 		gn_emulation_fail(e, GN_FAILURE_DISK, why.text);
 }

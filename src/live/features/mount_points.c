@@ -62,8 +62,7 @@ static void save(struct gn_feature *f)
 
 	for (size_t i = 0; m && f->e->ended && i < m->n; i++)
 		if (fstat(m->all[i].fd, &then) || lstat(m->all[i].path, &now) || then.st_ino != now.st_ino)
-			gn_store_gap(f->e->store, (struct gn_gap){ GN_GAP_REPLACED_FILE, GN_GAP_UNTIMED,
-								   GN_NONE, .subject = m->all[i].path });
+			gn_store_untimed_gap(f->e->store, GN_GAP_REPLACED_FILE, GN_NONE, m->all[i].path);
 }
 
 static void destroy(struct gn_feature *f)

@@ -92,7 +92,7 @@ static void do_without(struct builder *b, const struct gn_interface *i)
 		       "if your programs need them, run `modprobe %s`",
 		       bridge ? "nodes" : "regions", bridge ? "bridges" : "VXLAN",
 		       gn_interface_type_name(i->type));
-	*lacks = true;
+	*lacks = b->net->lacks_multicast = true;
 	if (bridge)
 		queue_bridge_substitute(b, i);
 }

@@ -23,6 +23,7 @@ struct gn_qdisc_counters;
 struct gn_shaper;
 struct gn_shaper_load;
 struct gn_steps;
+struct gn_store;
 struct gn_tap;
 struct gn_tunnel_counters;
 struct gn_tunnels;
@@ -149,6 +150,7 @@ gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase p
 int gn_network_netns(const struct gn_network *net, uint32_t node);
 
 struct gn_shaper *gn_network_shaper(const struct gn_network *net);
+void gn_network_record_gaps(const struct gn_network *net, struct gn_store *store);
 
 /* Return the network's service daemons (live/net/daemons/daemon.h), which gn_network_free() kills. */
 struct gn_daemons *gn_network_daemons(struct gn_network *net);

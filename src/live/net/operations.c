@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "live/net/daemons/ovs.h"
+#include "store/gaps.h"
 
 struct gn_network *gn_network_new(const struct gn_topology *t)
 {
@@ -67,6 +68,14 @@ struct gn_daemons *gn_network_daemons(struct gn_network *net)
 gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase phase)
 {
 	return net->phase_time[phase];
+}
+
+void gn_network_record_gaps(const struct gn_network *net, struct gn_store *store)
+{
+	if (net->lacks_multicast)
+		gn_store_untimed_gap(store, GN_GAP_MISSING_MULTICAST, GN_NONE, "multicast");
+	if (net->lacks_routes)
+		gn_store_untimed_gap(store, GN_GAP_UNRESTORED_ROUTES, GN_NONE, "a node");
 }
 
 /* ---- operations of the shaper; that of a coordinator has no links, and lacks those that change them ---- */

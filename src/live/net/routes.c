@@ -62,11 +62,11 @@ struct watched_node {
 };
 
 struct gn_route_watch {
-	const struct gn_network *net;
+	struct gn_nl_batch batch; /* must be first */
+	struct gn_network *net;
 	struct gn_event_loop *loop;
 	struct watched_node *nodes;
 	uint32_t n_nodes;
-	struct gn_nl_batch batch;
 };
 
 /* Add the route unless it exists, or its interface is down again. */
@@ -80,8 +80,10 @@ static void restore_route(struct gn_nl_batch *b, const struct gn_topology *t, co
 	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
 	const int result = gn_nl_flush(b, &err);
 
-	if (result && result != -EEXIST && gn_interface_flags(b->fd, r->interface->index) & IFF_UP)
-		gn_log(GN_LOG_WARNING, "%s", err.text);
+	if (!result || result == -EEXIST || !(gn_interface_flags(b->fd, r->interface->index) & IFF_UP))
+		return;
+	gn_log(GN_LOG_WARNING, "%s", err.text);
+	((struct gn_route_watch *)b)->net->lacks_routes = true;
 }
 
 /* Restore the routes of the interface with the kernel's @index, or of all interfaces if it is 0. */
@@ -96,6 +98,7 @@ static void restore(const struct watched_node *n, uint32_t index)
 	if (gn_netns_socket(w->net->netns.nodes[n->node], &socket, &err)) {
 		gn_log(GN_LOG_WARNING, "node %s: cannot restore its routes: %s", t->nodes[n->node].name,
 		       err.text);
+		w->net->lacks_routes = true;
 		return;
 	}
 	gn_nl_use(&w->batch, socket);
@@ -150,7 +153,7 @@ uint32_t gn_route_watch_descriptors(const struct gn_topology *t)
 	return n;
 }
 
-int gn_route_watch_new(const struct gn_network *net, struct gn_event_loop *loop, struct gn_route_watch **ret,
+int gn_route_watch_new(struct gn_network *net, struct gn_event_loop *loop, struct gn_route_watch **ret,
 		       struct gn_err *err)
 {
 	const uint32_t n = gn_route_watch_descriptors(net->topology);

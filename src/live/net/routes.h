@@ -24,6 +24,6 @@ uint32_t gn_route_watch_descriptors(const struct gn_topology *t);
 /* Start to watch the interfaces of the local nodes that fail over. @net and @loop are borrowed until
  * gn_route_watch_free(). The caller owns *@ret, even after a failure; it is unchanged if there is no such
  * node. */
-int gn_route_watch_new(const struct gn_network *net, struct gn_event_loop *loop, struct gn_route_watch **ret,
+int gn_route_watch_new(struct gn_network *net, struct gn_event_loop *loop, struct gn_route_watch **ret,
 		       struct gn_err *err);
 struct gn_route_watch *gn_route_watch_free(struct gn_route_watch *w);

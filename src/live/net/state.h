@@ -23,7 +23,8 @@ struct gn_network {
 	struct gn_daemons daemons;
 	struct gn_ovs *ovs; /* NULL if no switch runs on Open vSwitch */
 	gn_dur phase_time[GN_BUILD_PHASES];
-	struct gn_tree_watch *trees; /* while one exists; borrowed */
+	struct gn_tree_watch *trees;	    /* while one exists; borrowed */
+	bool lacks_multicast, lacks_routes; /* these become gaps of the run */
 	/* Only an agent has the remaining fields. */
 	struct gn_barrier barrier;
 	gn_network_notify *notify;

@@ -113,7 +113,7 @@ static bool poll_control(const struct emulation *e)
 	if (!c)
 		return false;
 	c->start = e->start;
-	const struct gn_evidence readiness = gn_live_faults_readiness(e->faults);
+	const struct gn_evidence readiness = gn_live_faults_readiness(e->faults, false);
 
 	c->is_ready = gn_decide(&readiness).outcome == GN_CHECK_PASSED;
 	if (c->ends_at_crash && e->outcome.failure == GN_FAILURE_CRASH)
@@ -187,6 +187,7 @@ static void report_environment(struct emulation *e)
 
 	if (gn_sysctls_tcp_differed(e->net, &why))
 		gn_emulation_warn(e, why.text);
+	gn_network_record_gaps(e->net, e->store);
 	if (gn_node_dirs_check_space(e->o->dir, &e->o->environment, &why) < 0)
 		gn_emulation_fail(e, GN_FAILURE_DISK, why.text);
 	if (gn_capacity_check_guest_memory(&e->o->environment, &why) < 0)
@@ -262,14 +263,14 @@ static int evaluate_checks(struct emulation *e, struct gn_err *err)
 
 void gn_emulation_end_schedule(struct emulation *e, int r)
 {
+	e->ended = GN_MAX(gn_now(), e->start); /* the run may have been interrupted before time zero */
 	if (gn_checks_eventually(e->t, GN_EVENTUALLY_READY)) {
-		const struct gn_evidence readiness = gn_live_faults_readiness(e->faults);
+		const struct gn_evidence readiness = gn_live_faults_readiness(e->faults, true);
 
 		gn_final_evidence_store(e->store, GN_EVENTUALLY_READY, &readiness);
 	}
 	e->o->role->serve_faults(e, false);
 	gn_dependencies_end(e->dependencies, r == 0 && !e->interrupted);
-	e->ended = GN_MAX(gn_now(), e->start); /* the run may have been interrupted before time zero */
 	gn_emulation_show(e, "stopping", 0, 0);
 }
 

@@ -139,11 +139,9 @@ static int examine_members(struct emulation *e, struct gn_err *err)
 static void write_gaps(struct emulation *e)
 {
 	if (gn_verdict_has_disturbed_programs(&e->outcome.verdict))
-		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_INVALID_RUN, GN_GAP_UNTIMED, GN_NONE,
-							.subject = "the run" });
+		gn_store_untimed_gap(e->store, GN_GAP_INVALID_RUN, GN_NONE, "the run");
 	if (e->measures.of[GN_MEASURE_RECORDS_LOST].value > 0)
-		gn_store_gap(e->store, (struct gn_gap){ GN_GAP_LOST_RECORDS, GN_GAP_UNTIMED, GN_NONE,
-							.subject = "the run" });
+		gn_store_untimed_gap(e->store, GN_GAP_LOST_RECORDS, GN_NONE, "the run");
 }
 
 static void write_failures(struct emulation *e)

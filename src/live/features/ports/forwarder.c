@@ -5,7 +5,6 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-#include "util/log.h"
 
 enum { BATCH = 16 }; /* operations on one socket before the others get their turn */
 
@@ -116,23 +115,13 @@ static void on_connection(struct gn_descriptor *d)
 		abort_connection(c);
 }
 
-static bool has_room(struct gn_port_forwarder *f)
-{
-	if (f->n_connections < f->max_connections)
-		return true;
-	if (!f->has_warned)
-		gn_log(GN_LOG_WARNING,
-		       "the published ports have reached their limit of %u connections; further "
-		       "ones are reset until some are closed",
-		       f->max_connections);
-	f->has_warned = true;
-	return false;
-}
-
 static void start_connection(struct gn_port_forwarder *f, int client, uint32_t target)
 {
-	const int fds[2] = { client, has_room(f) ? f->connect(f->context, target) : -1 };
+	const bool has_room = f->n_connections < f->max_connections;
+	const int fds[2] = { client, has_room ? f->connect(f->context, target) : -1 };
 
+	if (!has_room && f->refusals)
+		++*f->refusals;
 	if (fds[1] < 0) {
 		close_with_reset(client);
 		return;

@@ -20,16 +20,16 @@ struct gn_port_forwarder {
 	int (*connect)(void *context, uint32_t target);
 	void (*on_transfer)(void *context, uint32_t target); /* a connection or data is passed on; or NULL */
 	void *context;
-	unsigned max_connections; /* further TCP connections are reset */
-	unsigned max_sessions;	  /* a further UDP client replaces the one that has been idle longest */
-	gn_dur session_timeout;	  /* a UDP client that is idle for this time is forgotten */
+	_Atomic uint64_t *refusals; /* counts the connections above the limit; or NULL */
+	unsigned max_connections;   /* further TCP connections are reset */
+	unsigned max_sessions;	    /* a further UDP client replaces the one that has been idle longest */
+	gn_dur session_timeout;	    /* a UDP client that is idle for this time is forgotten */
 
 	/* The remaining fields are private, and zero at first. */
 	struct gn_event_loop loop;
 	struct gn_timer expiry;
 	struct gn_udp_session **sessions;
 	unsigned n_connections, n_sessions;
-	bool has_warned;
 	char buffer[1 << 16];
 };
 

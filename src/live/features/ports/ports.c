@@ -20,6 +20,7 @@
 #include "live/features/ports/forwarder.h"
 #include "live/features/ports/variables.h"
 #include "live/phases/emulation.h"
+#include "store/gaps.h"
 #include "topo/networks.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
@@ -38,7 +39,7 @@ struct gn_ports {
 	size_t n_listeners;
 	char *text;		    /* the mapping, with a line for each port or range of ports */
 	unsigned n_logged;	    /* lines of the mapping */
-	_Atomic uint64_t *bypasses; /* see struct gn_fault_support; shared with the forwarder */
+	_Atomic uint64_t *bypasses; /* see struct gn_fault_support; the forwarder's refusals follow */
 	int channel;		    /* in the forwarder: the socket to the connector */
 	pid_t connector, forwarder;
 };
@@ -192,7 +193,7 @@ static int open_all(struct gn_ports *p, const struct gn_topology *t, bool any_fr
 	int r = check_machines(t, err);
 
 	p->t = t;
-	p->bypasses = mmap(NULL, t->n_nodes * sizeof(*p->bypasses), PROT_READ | PROT_WRITE,
+	p->bypasses = mmap(NULL, (t->n_nodes + 1) * sizeof(*p->bypasses), PROT_READ | PROT_WRITE,
 			   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (p->bypasses == MAP_FAILED)
 		gn_out_of_memory();
@@ -311,6 +312,7 @@ static void run_forwarder(struct gn_ports *p, int channel, pid_t parent)
 	struct gn_port_forwarder f = { .connect = ask_connector,
 				       .on_transfer = count_bypass,
 				       .context = p,
+				       .refusals = &p->bypasses[p->t->n_nodes],
 				       .max_connections = (unsigned)(CONNECTIONS_MAX * granted / wanted),
 				       .max_sessions = (unsigned)(SESSIONS_MAX * granted / wanted),
 				       .session_timeout = SESSION_TIMEOUT };
@@ -458,6 +460,18 @@ static int start(struct gn_feature *f, struct gn_err *err GN_UNUSED)
 	return 0;
 }
 
+static void record_gaps(struct gn_feature *f, bool has_failed GN_UNUSED)
+{
+	struct gn_ports *p = f->state;
+
+	if (p && p->forwarder > 0 && waitpid(p->forwarder, NULL, WNOHANG))
+		p->forwarder = -ESRCH;
+	if (p && p->forwarder < 0)
+		gn_store_untimed_gap(f->e->store, GN_GAP_DEAD_FORWARDER, GN_NONE, "the published ports");
+	if (p && p->bypasses[f->t->n_nodes])
+		gn_store_untimed_gap(f->e->store, GN_GAP_FULL_FORWARDER, GN_NONE, "the published ports");
+}
+
 static void detach(struct gn_feature *f)
 {
 	const struct gn_ports *p = f->state;
@@ -466,10 +480,7 @@ static void detach(struct gn_feature *f)
 		return;
 	if (gn_is_coordinator(f->t))
 		gn_dispatcher_on(f->e->o->dispatcher, GN_MESSAGE_PORT, NULL, NULL);
-	if (p->forwarder > 0 && waitpid(p->forwarder, NULL, WNOHANG))
-		gn_log(GN_LOG_WARNING, "the published ports closed early, because their forwarder died");
-	else
-		gn_kill_and_reap(p->forwarder);
+	gn_kill_and_reap(p->forwarder);
 	gn_kill_and_reap(p->connector);
 }
 
@@ -480,7 +491,7 @@ static void close_ports(struct gn_feature *f)
 	if (!p)
 		return;
 	close_listeners(p, 0);
-	munmap((void *)p->bypasses, p->t->n_nodes * sizeof(*p->bypasses));
+	munmap((void *)p->bypasses, (p->t->n_nodes + 1) * sizeof(*p->bypasses));
 	free(p->text);
 	free(p);
 }
@@ -490,6 +501,7 @@ const struct gn_feature_type gn_feature_ports = {
 	.open = open_ports,
 	.init = announce,
 	.on_wired = start,
+	.end = record_gaps,
 	.detach = detach,
 	.close = close_ports,
 };

@@ -297,8 +297,7 @@ static int write_rows(struct gn_feature *f, struct gn_err *err GN_UNUSED)
 	store_warning(store, "resource_warning", u->warning);
 	store_warning(store, "traffic_warning", copy_warning(&m->traffic_warning));
 	if (u->t->n_checks && (m->missed || *u->warning.text || *m->traffic_warning.text))
-		gn_store_gap(store, (struct gn_gap){ GN_GAP_UNRECORDED_TRAFFIC, GN_GAP_UNTIMED, GN_NONE,
-						     .subject = "the record of the traffic" });
+		gn_store_untimed_gap(store, GN_GAP_UNRECORDED_TRAFFIC, GN_NONE, "the record of the traffic");
 	if (u->socket < 0 && *u->warning.text)
 		gn_emulation_warn(f->e, u->warning.text);
 	return 0;

@@ -150,8 +150,7 @@ static void describe(struct gn_feature *f)
 	gn_store_meta(f->e->store, "kernel_build", gn_virtual_kernel_id);
 	for (const struct gn_check *c = f->t->checks; c < f->t->checks + f->t->n_checks; c++)
 		if (c->percentile) {
-			gn_store_gap(f->e->store, (struct gn_gap){ GN_GAP_VIRTUAL_TIME, GN_GAP_UNTIMED,
-								   GN_NONE, .subject = "the latency" });
+			gn_store_untimed_gap(f->e->store, GN_GAP_VIRTUAL_TIME, GN_NONE, "the latency");
 			break;
 		}
 }

@@ -141,8 +141,7 @@ void gn_services_record(struct gn_services *s, struct gn_store *store)
 {
 	if (s->has_unrecorded_exit) {
 		s->has_unrecorded_exit = false;
-		gn_store_gap(store, (struct gn_gap){ GN_GAP_NAME_SERVER, GN_GAP_UNTIMED, GN_NONE,
-						     .subject = "the name server of the networks" });
+		gn_store_untimed_gap(store, GN_GAP_NAME_SERVER, GN_NONE, "the name server of the networks");
 	}
 	for (uint32_t i = 0; i < s->n_clients; i++) {
 		struct client *c = &s->clients[i];
