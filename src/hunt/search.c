@@ -7,7 +7,6 @@
 
 #include "hunt/hunter.h"
 #include "hunt/kinds.h"
-#include "store/gaps.h"
 #include "store/tree.h"
 #include "topo/disk.h"
 #include "util/log.h"
@@ -63,10 +62,8 @@ void gn_hunter_draw_run(struct gn_hunter *h, uint32_t ahead, struct gn_candidate
 static bool wants_real_disks(const struct gn_hunter *h, const struct gn_trial_outcome *o)
 {
 	const struct gn_subject *s = h->o->subject;
-	const bool exceeds_model = o->status == GN_TRIAL_COMPLETE ? o->notes.has_disk_gap
-								  : !!strstr(o->reasons, GN_USE_REAL_DISK);
 
-	return h->pool && s->real_head && !h->has_tried_real_disks && exceeds_model &&
+	return h->pool && s->real_head && !h->has_tried_real_disks && o->notes.has_disk_gap &&
 	       !(o->broken & ~(s->crash == GN_NONE ? 0 : UINT64_C(1) << s->crash)) &&
 	       (!geteuid() || (uint32_t)__builtin_popcountll(o->held) < s->n_properties);
 }

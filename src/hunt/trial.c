@@ -112,6 +112,7 @@ static int emulate(const struct gn_subject *s, struct gn_trial trial, const char
 	if (trial.variation) /* its additional time is no extension */
 		w.duration = t->duration - trial.extension;
 	r = trial_emulate(&w, ret, err);
+	ret->notes.has_disk_gap |= w.needs_real_disk;
 	if (r || !trial.keep)
 		return r;
 	if (gn_node_data_size(dir) >= NODE_DATA_MAX)

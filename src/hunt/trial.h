@@ -22,7 +22,7 @@ struct gn_trial_notes {
 	bool is_invalid;
 	bool is_strained;  /* the run was invalid, or short of CPU time */
 	uint64_t digest;   /* of the system calls of a run in virtual time */
-	bool has_disk_gap; /* a real disk would close one of its gaps */
+	bool has_disk_gap; /* a real disk would close one of its gaps, or avoid its error */
 };
 
 struct gn_trial_outcome {

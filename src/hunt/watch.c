@@ -179,6 +179,7 @@ int gn_watch_run(struct gn_watch *w, struct gn_err *err)
 	o.context = w;
 	const int r = gn_study_run_live(&o, w->probe ? probe_run : poll_run, err);
 
+	w->needs_real_disk = w->control->needs_real_disk;
 	munmap(w->control, sizeof(*w->control));
 	return r;
 }

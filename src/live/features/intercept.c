@@ -106,8 +106,10 @@ static void explain_failure(struct gn_feature *f, struct gn_err *err)
 	const uint32_t node = f->e->outcome.failed_node;
 	const struct gn_err cause = *err;
 
-	if (c && node < c->t->n_nodes && c->settings[node] && c->settings[node]->wanted_io_uring)
+	if (c && node < c->t->n_nodes && c->settings[node] && c->settings[node]->wanted_io_uring) {
+		f->e->outcome.needs_real_disk = true;
 		gn_fail(err, 0, "%.300s; the program " GN_WANTED_IO_URING "; " GN_USE_REAL_DISK, cause.text);
+	}
 }
 
 /* Fail if a supervisor has found that an active fault misses a process. */
@@ -119,6 +121,7 @@ static int check_reports(struct gn_feature *f, gn_time next_fault GN_UNUSED, str
 		const struct gn_intercept_settings *s = c->settings[v];
 		char text[sizeof(s->failure) + 1] = "";
 
+		f->e->outcome.needs_real_disk |= s && s->needs_real_disk;
 		if (!s || !s->failed)
 			continue;
 		memcpy(text, s->failure, sizeof(s->failure));
@@ -137,8 +140,7 @@ static void save(struct gn_feature *f)
 		return;
 	for (uint32_t v = 0; v < c->t->n_nodes; v++)
 		if (c->settings[v] && c->settings[v]->wanted_io_uring)
-			gn_store_gap(f->e->store, (struct gn_gap){ GN_GAP_IO_URING, GN_GAP_UNTIMED, v,
-								   .subject = c->t->nodes[v].name });
+			gn_store_untimed_gap(f->e->store, GN_GAP_IO_URING, v, c->t->nodes[v].name);
 	if (check_reports(f, GN_NEVER, &why) < 0)
 		gn_emulation_record_failure(f->e, GN_FAILURE_ERROR, why.text);
 }

@@ -50,6 +50,7 @@ struct gn_outcome {
 	enum gn_failure failure;
 	struct gn_err reason; /* of the first failure of that kind */
 	uint32_t failed_node; /* the last node whose process died unexpectedly, or GN_NONE */
+	bool needs_real_disk; /* a limit of the model of a disk may have caused the failure */
 };
 
 struct emulation;
@@ -111,6 +112,7 @@ struct gn_run_control {
 	_Atomic bool ends;
 	_Atomic bool is_ready; /* the check `eventually: ready` would pass now */
 	bool ends_at_crash;
+	bool needs_real_disk; /* as in struct gn_outcome, once the run has ended */
 };
 
 /* How a replay continues differently from the time @at on. If all fields are zero, it does not. */

@@ -374,7 +374,7 @@ static int run_job(struct guest *g, struct gn_outcome *ret, struct gn_err *err)
 	return r < 0 ? r : gn_emulation_exit_status(&o, ret);
 }
 
-static void send_done(struct guest *g, int status, uint32_t failed_node)
+static void send_done(struct guest *g, int status, const struct gn_outcome *outcome)
 {
 	struct gn_err busiest = { "" };
 	struct gn_pack p;
@@ -386,8 +386,9 @@ static void send_done(struct guest *g, int status, uint32_t failed_node)
 		gn_virtual_kernel_busiest(&busiest);
 	gn_pack_init(&p);
 	gn_pack_u32(&p, (uint32_t)status);
-	gn_pack_u32(&p, failed_node);
+	gn_pack_u32(&p, outcome->failed_node);
 	gn_pack_string(&p, busiest.text);
+	gn_pack_u32(&p, outcome->needs_real_disk);
 	gn_channel_send_pack(g->channel, GN_MESSAGE_DONE, &p, NULL);
 	gn_channel_drain(g->channel, DRAIN_TIMEOUT, NULL);
 }
@@ -408,7 +409,7 @@ int gn_live_run_as_guest(struct gn_err *err)
 	r = run_job(&g, &outcome, err);
 	if (r < 0)
 		send_log(&g, GN_LOG_ERROR, err->text);
-	send_done(&g, r < 0 ? 1 : r, outcome.failed_node);
+	send_done(&g, r < 0 ? 1 : r, &outcome);
 	gn_topology_free(g.topology);
 	g.channel = gn_channel_free(g.channel);
 	return 0;

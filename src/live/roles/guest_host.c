@@ -183,6 +183,8 @@ static void handle_done(struct guest_run *g, const struct gn_channel_message *m)
 	gn_make_printable(g->run->guest_usage);
 	g->done = true;
 	g->status = u.bad || status > 3 ? 1 : (int)status;
+	if (g->run->parent_control)
+		g->run->parent_control->needs_real_disk = gn_unpack_u32(&u);
 }
 
 static int send_machine(struct guest_run *g, struct gn_err *err)

@@ -98,6 +98,8 @@ static int run_on_host(struct gn_run *run, struct gn_err *err)
 	if (r == 0)
 		r = gn_emulate(&o, &outcome, err);
 	run->failed_node = outcome.failed_node;
+	if (run->parent_control)
+		run->parent_control->needs_real_disk = outcome.needs_real_disk;
 	return r < 0 ? r : gn_emulation_exit_status(&o, &outcome);
 }
 

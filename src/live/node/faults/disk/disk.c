@@ -65,6 +65,7 @@ static void report_process(const struct request *q, int error)
 		: q->call.type ? "its files cannot be inspected, because it is not dumpable or the sysctl "
 				 "kernel.yama.ptrace_scope is above 1"
 			       : "it was built for another architecture");
+	q->listener->log.settings->needs_real_disk = true;
 	gn_intercept_report(q->listener->log.settings, &why);
 }
 

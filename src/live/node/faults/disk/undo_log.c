@@ -432,6 +432,7 @@ int gn_undo_log_append(const struct gn_undo_log *log, const struct gn_undo_entry
 		put_entry(&w, e);
 	}
 	flush(&w);
+	log->settings->needs_real_disk |= w.error == -EFBIG;
 	if (r == 0 && w.error == -EFBIG)
 		r = gn_fail(err, -EFBIG,
 			    "a power loss would have to restore more than 1 GiB; " GN_USE_REAL_DISK);

@@ -93,6 +93,7 @@ struct gn_intercept_settings {
 	/* A supervisor has found that a fault does not reach a process. The text is untrusted. */
 	_Atomic uint32_t failure_claimed, failed;
 	char failure[256];
+	_Atomic uint32_t needs_real_disk; /* a limit of the model has made the run fail */
 
 	_Atomic uint32_t wanted_io_uring, has_set_attributes;
 	_Atomic uint32_t n_shadows;
