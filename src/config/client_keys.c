@@ -161,6 +161,8 @@ static const struct gn_key client_keys[] = {
 	  GN_TYPE_REFERENCES, CLIENT(target), .inner = &target_schema, .synonyms = "targets to server servers endpoints" },
 	{ "spread", "the client's first node begins at the first target, its second node at the second, and so on",
 	  GN_TYPE_BOOL, CLIENT(spread), .max = 1, .value = "false", .synonyms = "balance rotate" },
+	{ "audit", "also send the request to every target on new connections, and let time zero wait for an answer",
+	  GN_TYPE_BOOL, CLIENT(audit), .max = 1, .default_note = "true if a check concerns the client" },
 	{ "rate", "requests per second, in each node", GN_TYPE_DECIMAL, CLIENT(rate), .min = GN_DECIMAL_ONE / 1000,
 	  .max = RATE_MAX * (uint64_t)GN_DECIMAL_ONE, .value = "10", .synonyms = "rps qps" },
 	{ "every", "interval between requests, instead of a rate", GN_TYPE_DURATION, CLIENT(every), .min = GN_SEC / RATE_MAX,

@@ -5,9 +5,11 @@
  * estimates can lower a best value, and so keep a check from failing, but it cannot shorten the time for
  * which there is no proof. */
 #include <stdarg.h>
+#include <string.h>
 
 #include "judge/observation.h"
 #include "store/service/state_history.h"
+#include "topo/client.h"
 
 enum {
 	FEW_REQUESTS = 10, /* a percentile or a rate of fewer requests says nothing about a service */
@@ -111,14 +113,95 @@ static struct period unproven_around(const struct gn_observation *o, int64_t t)
 	return p;
 }
 
+/* The kernel completes the handshakes of a paused program. */
+static void doubt_handshakes(const struct gn_observation *o, const struct gn_recorded_fault *x)
+{
+	const struct gn_topology *t = o->bounds->topology;
+	const struct gn_past_client *c = o->c;
+	const struct gn_past_request *met =
+		&c->requests[GN_BISECT(i, 0, c->n - 1, c->requests[i].sent < x->begin)];
+
+	if (x->what != GN_ACTION_PAUSE || !gn_fault_sides(&o->faults, x, met->target))
+		return;
+	for (const struct gn_client_plan *p = t->clients; p < t->clients + t->n_clients; p++)
+		if (!strcmp(p->name, c->name) && gn_exchange_only_connects(&p->exchange))
+			widen(o->bounds, (double)(GN_MIN(x->end, o->end) - x->begin),
+			      "the client %s only connects, which also works during \"%s\"; add the key \"send\" to \"tcp\"",
+			      c->name, x->title);
+}
+
+static bool limits_errors(const struct gn_topology *t, const char *client)
+{
+	for (const struct gn_check *c = t->checks; c < t->checks + t->n_checks; c++)
+		if (gn_check_limits(c, GN_METRIC_ERROR_RATE) && (!c->subject || !strcmp(c->subject, client)))
+			return true;
+	return false;
+}
+
+/* Return whether the start or end of a fault, or a lossy link, explains that @r failed after a success. */
+static bool is_explained(const struct gn_recorded_faults *f, const struct gn_past_request *r)
+{
+	for (const struct gn_recorded_fault *x = f->all; x < f->all + f->n; x++)
+		if (x->what == GN_ACTION_SET && x->begin <= r->ended && x->end >= r->sent &&
+		    !gn_fault_is_separating(f, x))
+			return true;
+	return gn_last_change(f, r->ended + GN_RECORDING_DELAY) >= r[-1].sent;
+}
+
+struct failures {
+	int64_t requests, series, first, last;
+};
+
+/* Count the unexplained series of failures among the requests from @from up to @until. */
+static struct failures count_scattered(const struct gn_observation *o, int64_t from, int64_t until)
+{
+	const struct gn_past_request *const all = o->c->requests;
+	struct failures f = { 0 };
+
+	for (size_t i = GN_BISECT(k, 1, o->c->n, all[k].sent < from); i < o->c->n && all[i].sent < until;
+	     i++) {
+		f.requests++;
+		if (!gn_has_failed(&all[i]) || !gn_is_served(&all[i - 1]) ||
+		    is_explained(&o->faults, &all[i]))
+			continue;
+		f.first = f.series++ ? f.first : all[i].sent;
+		f.last = all[i].sent;
+	}
+	return f;
+}
+
+/* Errors between successes are no outage of the service, but may be one of some of its keys. Unlike a lossy
+ * link, a fault that takes a node away has no reason to hit requests at random. */
+static void doubt_dead_shard(const struct gn_observation *o, const struct gn_recorded_fault *x,
+			     struct failures calm)
+{
+	enum { SERIES_MIN = 4 };
+
+	if (!gn_verb_is_on_nodes(x->what) && !gn_fault_is_separating(&o->faults, x))
+		return;
+	const struct failures f = count_scattered(o, x->begin, x->end);
+
+	if (f.series >= SERIES_MIN && f.series * calm.requests >= 3 * calm.series * f.requests &&
+	    !limits_errors(o->bounds->topology, o->c->name))
+		widen(o->bounds, (double)(f.last - f.first),
+		      "some requests of the client %s kept failing for %.3f s during \"%s\", as with a dead shard;"
+		      " if that is acceptable, add the check \"max_error_rate\"",
+		      o->c->name, gn_in_seconds(f.last - f.first), x->title);
+}
+
 /* An outage can fill any period that contains no whole successful request. */
 static void bound_longest(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	const int64_t start = c->reported ? 0 : c->requests[0].sent;
 	struct period longest = { start, start + c->interval };
+	const struct failures calm = count_scattered(o, 0, o->faults.n ? o->faults.all->begin : 0);
 
 	doubt_absence(o);
+	for (size_t i = 0; i < o->faults.n; i++) {
+		doubt_handshakes(o, &o->faults.all[i]);
+		doubt_dead_shard(o, &o->faults.all[i], calm);
+	}
 	for (enum gn_access access = 0; access < GN_ACCESSES; access++) {
 		const struct gn_past_request *last = gn_last_request_of(c, access);
 
@@ -468,10 +551,10 @@ static int (*const rules[GN_METRICS])(sqlite3 *, const struct gn_check *, struct
 	[GN_METRIC_SPLIT_BRAIN] = bound_split_brain, [GN_METRIC_NEEDLESS_ELECTIONS] = bound_elections,
 };
 
-int gn_bound_metric(sqlite3 *db, const struct gn_check *c, const struct gn_measurement *estimate,
-		    struct gn_bounds *ret, struct gn_err *err)
+int gn_bound_metric(const struct gn_topology *t, sqlite3 *db, const struct gn_check *c,
+		    const struct gn_measurement *estimate, struct gn_bounds *ret, struct gn_err *err)
 {
-	*ret = (struct gn_bounds){ .best = estimate->value };
+	*ret = (struct gn_bounds){ .best = estimate->value, .topology = t };
 	if (*estimate->unknown)
 		widen(ret, estimate->at_most > 0 ? estimate->at_most : INFINITY, "%s", estimate->unknown);
 	return rules[c->kind->metric] ? rules[c->kind->metric](db, c, ret, err) : 0;

@@ -97,10 +97,11 @@ int gn_judge_check(const struct gn_topology *t, const struct gn_check *c, sqlite
 	} else if (c->kind->claim == GN_CLAIM_EVENTUALLY) {
 		r = examine_final_state(t, c, db, &e, err);
 	} else {
-		r = measure(db, c, &estimate, err) ?: gn_bound_metric(db, c, &estimate, &bounds, err);
+		r = measure(db, c, &estimate, err) ?: gn_bound_metric(t, db, c, &estimate, &bounds, err);
 		if (!r)
 			compare_with_limit(c, &estimate, &bounds, &e);
 	}
+	r = r ?: gn_examine_audit(t, c, db, &e, err);
 	r = r ?: gn_apply_gaps(db, c, standard, &e, err);
 	if (!r && standard == GN_AS_WRITTEN && gn_check_limits(c, GN_METRIC_LOST_WRITES))
 		r = gn_examine_exposure(t, c, db, &e, err);
@@ -159,6 +160,7 @@ int gn_judge_run(const struct gn_topology *t, sqlite3 *db, struct gn_err *err)
 
 	if (!r && t->n_checks)
 		r = gn_no_effect_escalate(db, err);
+	r = r ?: gn_record_failed_audits(db, t, err);
 	for (uint32_t i = 0; !r && i < t->n_checks; i++) {
 		const struct gn_check *c = &t->checks[i];
 		struct gn_value values[GN_CHECK_COLUMNS];

@@ -5,6 +5,7 @@
  *
  *   bounds.c     the best and the worst value of a metric, for a limit such as max_outage
  *   exposure.c   whether a run could have lost a write
+ *   audit.c      the failures of targets and of new connections that a client has missed
  *   recovery.c   eventually: served, and eventually: agreed for states
  *   members.c    eventually: informed, and eventually: agreed for gossip members
  *   programs.c   eventually: ready, and the command of gossipnet test

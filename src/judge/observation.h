@@ -16,6 +16,7 @@
 
 /* What one client saw. */
 struct gn_observation {
+	const struct gn_topology *topology; /* only for the steps that need it */
 	sqlite3 *db;
 	const struct gn_check *check;
 	const struct gn_past_client *c;

@@ -11,17 +11,26 @@
 struct gn_bounds {
 	double best, worst;
 	double margin; /* see struct gn_evidence */
+	const struct gn_topology *topology;
 	char why[400]; /* what allows the worst value, and what would lower it */
 };
 
 /* Widen the @estimate of the metric of @c by what its clients or polls can have missed. */
-int gn_bound_metric(sqlite3 *db, const struct gn_check *c, const struct gn_measurement *estimate,
-		    struct gn_bounds *ret, struct gn_err *err);
+int gn_bound_metric(const struct gn_topology *t, sqlite3 *db, const struct gn_check *c,
+		    const struct gn_measurement *estimate, struct gn_bounds *ret, struct gn_err *err);
 
 /* ---- exposure.c ---- */
 
 int gn_examine_exposure(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
 			struct gn_evidence *e, struct gn_err *err);
+
+/* ---- audit.c ---- */
+
+int gn_examine_audit(const struct gn_topology *t, const struct gn_check *c, sqlite3 *db,
+		     struct gn_evidence *e, struct gn_err *err);
+
+/* Record a gap for each failure that only an audit has seen, whether or not it bears on a check. */
+int gn_record_failed_audits(sqlite3 *db, const struct gn_topology *t, struct gn_err *err);
 
 /* ---- recovery.c ---- */
 

@@ -231,6 +231,16 @@ static void print_durability(FILE *f, sqlite3_stmt *q)
 	fputc('\n', f);
 }
 
+static const char incomplete[] =
+	"SELECT n.name, missing, c.name FROM read_back JOIN durability USING (client) JOIN client AS c ON c.id = client"
+	" JOIN node AS n ON n.id = target WHERE missing > lost ORDER BY missing DESC";
+
+static void print_incomplete(FILE *f, sqlite3_stmt *q)
+{
+	fprintf(f, "  but %s lacks %d of the values of %s\n", GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS),
+		sqlite3_column_int(q, 1), GN_PRINTABLE(gn_db_string(q, 2), NAME_COLUMNS));
+}
+
 /* A pass says nothing about a store that syncs a write within that time of its acknowledgment. */
 static const char youngest_write[] =
 	"WITH write AS (SELECT client, t_ns + latency_ns AS t FROM request WHERE outcome = 'ok' AND operation IS NOT 'read'"
@@ -378,6 +388,19 @@ static void print_targets(FILE *f, sqlite3_stmt *q)
 	fputc('\n', f);
 }
 
+/* A target that has never served may be a standby, or broken from the start. */
+static const char unserved[] =
+	"SELECT c.name, n.name, detail, max(t_ns) FROM audit JOIN client AS c ON c.id = client"
+	" JOIN node AS n ON n.id = target GROUP BY client, target HAVING NOT total(outcome = 'ok')";
+
+static void print_unserved(FILE *f, sqlite3_stmt *q)
+{
+	fprintf(f, "the audit of %s never succeeded at %s: %s\n",
+		GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS),
+		GN_PRINTABLE(gn_db_string(q, 1), NAME_COLUMNS),
+		GN_PRINTABLE(gn_db_string(q, 2), TEXT_COLUMNS));
+}
+
 /* A client that mostly fails is probably misconfigured, so its most frequent error is shown. */
 static const char failing[] =
 	"SELECT name, outcome, detail, max(n) FROM (SELECT name, outcome, detail, count(*) AS n"
@@ -407,6 +430,7 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		{ ambiguous_outages, "candidate", LIST_ROWS, print_ambiguous },
 		{ other_outages, "outage", LIST_ROWS, print_outage },
 		{ durability, "durability", FAULT_ROWS, print_durability },
+		{ incomplete, "read_back", LIST_ROWS, print_incomplete },
 		{ lost_series, "lost_write", LIST_ROWS, print_lost_series },
 		{ lost_by_fault, "anomaly", LIST_ROWS, print_lost_by_fault },
 		{ .sql = NULL }, /* the histories */
@@ -414,6 +438,7 @@ int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		{ leadership, "leadership", LIST_ROWS, print_leaders },
 		{ clients, "client_total", FAULT_ROWS, print_client },
 		{ targets, "request", LIST_ROWS, print_targets },
+		{ unserved, "audit", LIST_ROWS, print_unserved },
 		{ failing, "request", LIST_ROWS, print_failing },
 	};
 

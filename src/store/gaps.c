@@ -7,6 +7,7 @@ static const char *const scopes[GN_SCOPES] = {
 	NULL, "all", "records", "progress", "timing", "latency", "test"
 };
 static const char use_real_disk[] = GN_USE_REAL_DISK;
+static const char add_expect[] = "add the key \"expect\" with a pattern that only successful replies match";
 
 /* clang-format off */
 static const struct kind {
@@ -83,6 +84,14 @@ static const struct kind {
 	[GN_GAP_REPLACED_FILE] = { "replaced file",
 		"was replaced or deleted on the machine, which takes it away from the nodes",
 		"change it in place, or repeat the run", .hides = GN_SCOPE_ALL, .causes = GN_SCOPE_ALL },
+	[GN_GAP_SEPARATE_STORES] = { .name = "separate stores", GN_UNCONNECTED ", so each store is checked alone",
+		GN_HISTORY_REMEDY },
+	[GN_GAP_FAILED_AUDIT] = { .name = "failed audit", .remedy = GN_AUDIT_REMEDY },
+	[GN_GAP_UNREADY_SERVICE] = { "unready service", NULL,
+		"give the servers the key \"ready\", or the client the key \"start\"", .causes = GN_SCOPE_TIMING },
+	[GN_GAP_PRESUMED_ERROR] = { "presumed error", NULL, add_expect, .causes = GN_SCOPE_PROGRESS },
+	[GN_GAP_UNUSUAL_REPLY] = { "unusual reply", NULL, add_expect, .hides = GN_SCOPE_RECORDS },
+	[GN_GAP_BARE_HANDSHAKE] = { "bare handshake", NULL, "add the key \"send\" to \"tcp\"", .hides = GN_SCOPE_PROGRESS },
 };
 /* clang-format on */
 

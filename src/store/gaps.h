@@ -50,6 +50,13 @@ enum gn_gap_kind {
 	GN_GAP_FOREIGN_SYNC,
 	GN_GAP_VIRTUAL_TIME,
 	GN_GAP_REPLACED_FILE,
+	GN_GAP_SEPARATE_STORES,
+	GN_GAP_FAILED_AUDIT,
+	GN_GAP_UNREADY_SERVICE,
+	GN_GAP_FIRST_OF_CLIENT = GN_GAP_UNREADY_SERVICE, /* from here on, a client process reports them */
+	GN_GAP_PRESUMED_ERROR,
+	GN_GAP_UNUSUAL_REPLY,
+	GN_GAP_BARE_HANDSHAKE,
 	GN_GAP_UNKNOWN /* in the result of another version */
 };
 
@@ -66,6 +73,11 @@ enum gn_gap_scope {
 };
 
 #define GN_GAP_UNTIMED INT64_MIN
+
+#define GN_UNCONNECTED "has clients whose servers exchanged no packets"
+#define GN_HISTORY_REMEDY \
+	"give each client its own \"history\", or name the same one in all if the servers are replicas"
+#define GN_AUDIT_REMEDY "if that is intended, remove that target, or give the client \"audit: false\""
 
 /* Why the limit of a container was not applied. */
 #define GN_NO_CGROUPS "this user cannot create cgroups"

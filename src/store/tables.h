@@ -162,7 +162,10 @@
 	TABLE(CONNECTION, "connection", ABORT, NULL, TIME(t_ns), INTEGER(src), INTEGER(dst), INTEGER(port), \
 	      TEXT(event)) \
 	TABLE(EXTRA_WRITE, "extra_write", ABORT, NULL, INTEGER(client), TIME(t_ns), DURATION(latency_ns), \
-	      INTEGER(target), TEXT(outcome))
+	      INTEGER(target), TEXT(outcome)) \
+	TABLE(AUDIT, "audit", ABORT, NULL, INTEGER(client), TEXT(stage), TIME(t_ns), DURATION(latency_ns), \
+	      INTEGER(target), TEXT(outcome), TEXT(detail), DURATION(connect_ns), TEXT(operation)) \
+	TABLE(READ_BACK, "read_back", ABORT, NULL, INTEGER(client), INTEGER(target), INTEGER(missing))
 /* clang-format on */
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,

@@ -48,6 +48,21 @@ static inline bool gn_check_limits(const struct gn_check *c, enum gn_metric_id m
 	return !c->failure_reason && c->kind->claim == GN_CLAIM_BOUND && c->kind->metric == metric;
 }
 
+/* Return whether the check is about the success or the latency of the clients' requests. */
+static inline bool gn_check_concerns_requests(const struct gn_check *c)
+{
+	return gn_check_uses_records(c) &&
+	       (c->kind->claim == GN_CLAIM_BOUND ? c->kind->needs == GN_WITH_CLIENT
+						 : c->eventual == GN_EVENTUALLY_SERVED);
+}
+
+/* Return whether the check is about what the clients have written and read. */
+static inline bool gn_check_concerns_data(const struct gn_check *c)
+{
+	return !c->failure_reason && c->kind->claim == GN_CLAIM_BOUND && c->kind->needs > GN_WITH_CLIENT &&
+	       c->kind->needs != GN_WITH_STATE && c->kind->needs != GN_WITH_LEADER;
+}
+
 static inline bool gn_check_pings(const struct gn_check *c)
 {
 	return !c->failure_reason &&

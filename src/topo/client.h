@@ -54,6 +54,7 @@ struct gn_client_plan {
 	bool spread;	   /* the instance in nodes[i] begins at targets[i] */
 	bool nearest;	   /* each instance orders the targets by their delay instead */
 	const char *state; /* requests go to a target in this state, if there is one; or NULL */
+	enum { GN_AUDIT_IF_CHECKED, GN_AUDIT_NEVER, GN_AUDIT_ALWAYS } audit;
 	/* GN_EXCHANGE_NONE: the node's program reports its requests. In a workload, that of the first
 	 * operation. */
 	struct gn_exchange_plan exchange;
@@ -82,6 +83,16 @@ static inline const struct gn_exchange_plan *gn_client_exchange(const struct gn_
 {
 	return i == 0 ? &c->exchange : i == 1 ? &c->verify.exchange : &c->workload.operations[i - 2].exchange;
 }
+
+/* Return the request for an operation. Without a workload, a client has only one. */
+static inline const struct gn_exchange_plan *gn_client_request(const struct gn_client_plan *c,
+							       enum gn_op_function f)
+{
+	return c->workload.model ? &c->workload.operations[f].exchange : &c->exchange;
+}
+
+/* Return whether @c audits its targets. By default, it does so if a check concerns it. */
+bool gn_client_is_audited(const struct gn_topology *t, const struct gn_client_plan *c);
 
 static inline uint32_t gn_client_instances(const struct gn_topology *t)
 {

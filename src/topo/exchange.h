@@ -61,6 +61,12 @@ static inline bool gn_exchange_uses_target(const struct gn_exchange_plan *plan)
 	return gn_exchange_uses(plan, "TARGET") || gn_exchange_uses(plan, "TARGET_IP");
 }
 
+/* A plan that neither sends nor expects anything tests only whether the server accepts connections. */
+static inline bool gn_exchange_only_connects(const struct gn_exchange_plan *plan)
+{
+	return plan->kind == GN_EXCHANGE_TCP && !plan->send && !plan->expect && !plan->end && !plan->resp;
+}
+
 /* Return whether @text, which may be NULL, contains the variable @name. */
 bool gn_template_uses(const char *text, const char *name);
 

@@ -427,6 +427,9 @@ add("clients", "clients.verify.", VERIFY % "@ command: sleep 0.1; echo a, expect
 add("clients", "clients.", "sql: SELECT DISTINCT target & 1 FROM request JOIN client ON id = client "
     "WHERE name GLOB :names AND t_ns < 6e8\nclients: {@ name: ~k, node: [~a, ~b], target: [~a, ~b], "
     "every: 1s, timeout: 60s, tcp: {port: 80}}", spread="true")
+add("clients", "clients.", "sql: SELECT DISTINCT stage FROM audit JOIN client ON id = client "
+    "WHERE name GLOB :names AND stage = 'before'\nclients: {@ name: ~k, node: ~a, command: 'true'}",
+    audit=("false", "true"))
 
 # ---- workloads ----
 # The client's number enters its values and its random draws, so the queries depend on neither.

@@ -151,7 +151,7 @@ final_reads() {
 }
 last_read() { sql "$1/run.db" "SELECT $2 FROM operation WHERE final ORDER BY t_ns DESC LIMIT 1"; }
 has "the run says what it waits for" "$(final_reads late 1 'add: {http: "http://$TARGET/put/all/$VALUE"},
-  read: {http: "http://$TARGET/set-lazy/-", value: {json: /*}}')" 's1 lacks 1 of the acknowledged values; reading again'
+  read: {http: "http://$TARGET/set-lazy/-", value: {json: /*}}')" 's1 lacks 1 of the acknowledged values; asking again'
 same "the final reads wait for an early value of another client" "$(last_read late 'json_array_length(value)')" 2
 final_reads standby 2 'spread: true, add: {http: "http://s2/put/all/$VALUE"},
   read: {weight: 1, http: "http://$TARGET/standby/-", value: {json: /*}}' >/dev/null

@@ -5,6 +5,7 @@
 #include "store/schema.h"
 #include "store/consistency/evidence.h"
 #include "store/consistency/suspects.h"
+#include "store/gaps.h"
 #include "topo/client.h"
 
 enum { TEXTS_PER_KIND = 5 };
@@ -282,6 +283,11 @@ static int write_history(struct writer *w, const char *name, int64_t *last_id, s
 		r = gn_faults_select(w->db, &w->faults, GN_OF_CLIENTS("history = ?"), gn_text(name), err);
 	if (r)
 		return r;
+	if (s.p.stores == GN_SEPARATED_STORES) /* this has no effect on a result that is only being read */
+		gn_db_add_gap(w->db,
+			      (struct gn_gap){ GN_GAP_SEPARATE_STORES, GN_GAP_UNTIMED, GN_NONE,
+					       .subject = "the default history" },
+			      NULL);
 	gn_history_check(&s.p.h, GN_SEARCH_BUDGET, &s.f);
 	const struct gn_checked_history checked = { w->db, name, &s.p, &s.f, &w->faults };
 	const char *setup_error = gn_find_setup_error(&checked);

@@ -2,8 +2,11 @@
 #include "store/consistency/evidence.h"
 
 #include "store/consistency/suspects.h"
+#include "store/gaps.h"
 
 enum { FEW_OPERATIONS = 10 };
+
+static const char unconnected[] = "the history " GN_UNCONNECTED "; " GN_HISTORY_REMEDY;
 
 static bool is_read(const struct gn_op *op)
 {
@@ -93,6 +96,8 @@ const char *gn_find_setup_error(const struct gn_checked_history *s)
 	GN_CLEANUP(gn_free_p) const struct gn_op **first = gn_alloc(h->n_texts + 1, sizeof(*first));
 	bool any_read = false, any_written = false, is_proven = false;
 
+	if (s->p->stores == GN_MIXED_STORES && s->f->n_anomalies)
+		return unconnected;
 	if (shares_data(s))
 		return "a read returned a value of another history; put $KEY into the requests, or give the clients the same \"history\"";
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
@@ -131,12 +136,13 @@ struct activity {
 	int64_t first, last; /* the starts of the first and the last that were answered */
 };
 
-static struct activity activity_of(const struct gn_history *h, bool reads)
+static struct activity activity_of(const struct gn_past_history *p, bool reads)
 {
+	const struct gn_history *h = &p->h;
 	struct activity a = { .first = INT64_MAX, .last = INT64_MIN };
 
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
-		if (is_read(op) != reads)
+		if (is_read(op) != reads || p->sources[op - h->ops].is_audit)
 			continue;
 		a.sent += !op->final;
 		if (op->outcome != GN_OP_OK && op->outcome != GN_OP_REJECTED)
@@ -172,7 +178,7 @@ static char *doubt_reads(const struct gn_checked_history *s, int64_t run_end)
 {
 	const struct gn_history *h = &s->p->h;
 	const struct gn_recorded_faults *f = s->faults;
-	const struct activity reads = activity_of(h, true);
+	const struct activity reads = activity_of(s->p, true);
 	char *few = doubt_number(reads, "reads");
 
 	for (const struct gn_recorded_fault *x = f->all; !few && x < f->all + f->n; x++) {
@@ -191,7 +197,7 @@ static char *doubt_reads(const struct gn_checked_history *s, int64_t run_end)
 
 static char *doubt_writes(const struct gn_checked_history *s)
 {
-	const struct activity writes = activity_of(&s->p->h, false);
+	const struct activity writes = activity_of(s->p, false);
 
 	return doubt_number(writes, "writes") ?: gn_strdup(gn_why_unexposed(s->faults, writes.first));
 }
@@ -314,6 +320,8 @@ int gn_judge_guarantees(const struct gn_checked_history *s, const char *setup_er
 		if (!gn_guarantee_applies(p, s->p->h.model) ||
 		    (p == GN_GUARANTEE_CONVERGED && s->p->has_one_replica))
 			continue;
+		if (!doubt && p == GN_GUARANTEE_CONVERGED && s->p->stores == GN_SEPARATED_STORES)
+			doubt = unconnected;
 		if (!doubt && gn_guarantees[p].needs_final_reads)
 			doubt = s->p->unread;
 		if (!doubt)

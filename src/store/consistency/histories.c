@@ -17,9 +17,9 @@ struct loader {
 	struct gn_history *h;
 	uint32_t sessions[GN_CLIENT_INSTANCES_MAX + 1]; /* by client ID */
 	struct replica {
-		uint32_t name;
-		uint16_t answered; /* the last round of final reads in which a read succeeded */
-	} * replicas;		   /* by node ID */
+		uint32_t name, store; /* texts; a store has the name of one of its clients */
+		uint16_t answered;    /* the last round of final reads in which a read succeeded */
+	} * replicas;		      /* by node ID */
 	size_t n_replicas;
 	/* The texts that begin a series, in which both the texts' numbers and the values' are consecutive. */
 	uint32_t *series;
@@ -182,11 +182,55 @@ static int read_names(sqlite3 *db, struct gn_row name, struct loader *l, struct 
 	return r;
 }
 
+/* A store is all that packets connect to the targets of a client that both reads and writes. The last column
+ * says whether a group of nodes spans several stores, or a target belongs to none. */
+static const char stores[] =
+	"WITH RECURSIVE used AS (SELECT DISTINCT name, target, function = 'read' AS reads FROM operation"
+	"  JOIN client ON id = client WHERE history = ?1 AND NOT final),"
+	" edge(a, b) AS (SELECT src, dst FROM traffic UNION SELECT dst, src FROM traffic"
+	"  UNION SELECT a.target, b.target FROM used AS a JOIN used AS b USING (name)),"
+	" reached(name, node) AS (SELECT name, min(target) FROM used GROUP BY name HAVING count(DISTINCT reads) = 2"
+	"  UNION SELECT name, b FROM reached JOIN edge ON a = node"
+	"  WHERE b NOT IN (SELECT node FROM client EXCEPT SELECT target FROM used)),"
+	" store AS (SELECT node, grp, min(reached.name) AS name FROM reached JOIN node ON id = node GROUP BY node)"
+	" SELECT node, name, EXISTS (SELECT 1 FROM store GROUP BY ifnull(grp, node) HAVING count(DISTINCT name) > 1)"
+	"  OR EXISTS (SELECT target FROM used EXCEPT SELECT node FROM store)"
+	" FROM store WHERE (SELECT count(DISTINCT name) FROM store) > 1";
+
+static void find_stores(sqlite3 *db, struct gn_row name, struct loader *l)
+{
+	static const char may_be_accidental[] =
+		"SELECT count(DISTINCT name) > 1 AND EXISTS (SELECT 1 FROM traffic) AND NOT EXISTS"
+		" (SELECT 1 FROM meta WHERE key = 'traffic_warning') FROM client WHERE history = ? AND history = model";
+
+	if (!gn_db_number(db, may_be_accidental, name))
+		return;
+	GN_EACH_OPTIONAL_ROW (q, db, stores, name) {
+		const uint64_t node = (uint64_t)sqlite3_column_int64(q, 0);
+
+		l->p->stores = sqlite3_column_int(q, 2) || l->h->model == GN_HISTORY_SET
+				       ? GN_MIXED_STORES
+				       : GN_SEPARATED_STORES;
+		if (l->p->stores == GN_SEPARATED_STORES && node < l->n_replicas)
+			l->replicas[node].store = intern_column(l, q, 1);
+	}
+}
+
 static const char operations[] =
-	"SELECT rowid, client, target, t_ns, until_ns, function, outcome, final, key, value, expected"
+	"SELECT rowid, client, target, t_ns, until_ns, function, outcome, final, key, value, expected,"
+	" (client, t_ns, ifnull(target, 0)) IN (SELECT client, t_ns, ifnull(target, 0) FROM audit)"
 	" FROM operation WHERE" OF_HISTORY;
 
-enum { ROW, CLIENT, TARGET, START, END, FUNCTION, OUTCOME, FINAL, KEY, VALUE, EXPECTED };
+enum { ROW, CLIENT, TARGET, START, END, FUNCTION, OUTCOME, FINAL, KEY, VALUE, EXPECTED, IS_AUDIT };
+
+/* Return the text "@what of @owner". */
+static uint32_t intern_owned(struct loader *l, const char *what, uint32_t owner)
+{
+	GN_CLEANUP(gn_free_p)
+	char *text = owner ? gn_format("%s of %s", what, gn_history_text(l->h, owner)) : NULL;
+
+	return intern(l, text ?: what, strlen(text ?: what));
+}
 
 static void add_operation(struct loader *l, sqlite3_stmt *q)
 {
@@ -194,7 +238,7 @@ static void add_operation(struct loader *l, sqlite3_stmt *q)
 		       node = (uint64_t)sqlite3_column_int64(q, TARGET);
 	const size_t target = node < l->n_replicas ? node : 0;
 	const char function = *gn_db_string(q, FUNCTION), outcome = *gn_db_string(q, OUTCOME);
-	const bool is_set = l->h->model == GN_HISTORY_SET;
+	const bool is_set = l->h->model == GN_HISTORY_SET, is_audit = sqlite3_column_int(q, IS_AUDIT);
 	struct gn_op op = {
 		.start = gn_time_column(q, START),
 		.end = gn_time_column(q, END),
@@ -212,9 +256,10 @@ static void add_operation(struct loader *l, sqlite3_stmt *q)
 
 	if (client >= GN_ARRAY_LEN(l->sessions) || (op.final && l->p->unread))
 		return;
-	op.session = l->sessions[client];
+	/* The guarantees of the client's session do not extend to the targets that its audit visits. */
+	op.session = is_audit ? intern_owned(l, "the audit", op.replica) : l->sessions[client];
 	if (!is_set) {
-		op.key = intern_column(l, q, KEY);
+		op.key = intern_owned(l, gn_db_string(q, KEY), l->replicas[target].store);
 		op.expected = op.function == GN_OP_CAS ? intern_column(l, q, EXPECTED) : GN_NO_TEXT;
 	}
 	if (!is_set || op.function == GN_OP_ADD)
@@ -229,7 +274,7 @@ static void add_operation(struct loader *l, sqlite3_stmt *q)
 	if (!l->out_of_memory)
 		l->p->sources[l->h->n_ops - 1] =
 			(struct gn_operation_source){ sqlite3_column_int64(q, ROW), (int32_t)client,
-						      (int32_t)target };
+						      (int32_t)target, is_audit };
 }
 
 /* The final reads go to replicas that the clients may never have used, and wait for them to catch up. */
@@ -257,6 +302,8 @@ int gn_past_history_read(sqlite3 *db, const char *name, struct gn_past_history *
 
 	if (!r)
 		r = read_names(db, args, &l, err);
+	if (!r)
+		find_stores(db, args, &l);
 	/* In this order, the values of each client form one series. */
 	if (ret->h.model == GN_HISTORY_SET)
 		GN_EACH_ROW (q, db,

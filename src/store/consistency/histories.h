@@ -13,9 +13,13 @@ struct gn_past_history {
 	struct gn_operation_source {
 		int64_t row;		/* in the table `operation` */
 		int32_t client, target; /* IDs; the client's is at most GN_CLIENT_INSTANCES_MAX */
-	} * sources;			/* one for each of h.ops */
+		bool is_audit;
+	} * sources; /* one for each of h.ops */
 	size_t sources_cap;
 	bool has_one_replica;
+	/* Clients may share the default history although no packets connect their servers. Each such store
+	 * then gets its own registers, unless the servers may be replicas that never replicated. */
+	enum { GN_ONE_STORE, GN_SEPARATED_STORES, GN_MIXED_STORES } stores;
 	char *doubt;  /* why the clients could not interpret some replies, or NULL */
 	char *unread; /* why the final reads are missing or were left out, or NULL */
 };

@@ -41,6 +41,7 @@ static const char old_separations[] =
  */
 static const char dependencies[] =
 	"WITH used AS (SELECT client, node, target FROM client JOIN (SELECT DISTINCT client, target FROM request"
+	"  UNION SELECT client, target FROM audit"
 	"  UNION SELECT client, target FROM operation WHERE final) ON id = client WHERE target NOT NULL),"
 	" passive AS (SELECT node FROM resource GROUP BY node HAVING max(cpu_ns) IS NULL"
 	"  EXCEPT SELECT node FROM command),"

@@ -66,12 +66,12 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 	if (!ret->n)
 		return r;
 	/* The join supplies the columns that older results lack. */
-	GN_EACH_ROW (
-		q, db,
-		"SELECT client, t_ns, latency_ns, outcome, target, instr(detail, 'the driver '), connect_ns, operation"
-		" FROM request"
-		" NATURAL LEFT JOIN (SELECT NULL AS connect_ns, NULL AS operation)",
-		GN_NO_ARGS, r, err) {
+	GN_EACH_ROW (q, db,
+		     "SELECT client, t_ns, latency_ns, outcome, target,"
+		     " client IN (SELECT id FROM client WHERE kind = 'driver'), connect_ns, operation"
+		     " FROM request"
+		     " NATURAL LEFT JOIN (SELECT NULL AS connect_ns, NULL AS operation)",
+		     GN_NO_ARGS, r, err) {
 		const int64_t id = sqlite3_column_int64(q, 0);
 		struct gn_past_client *c =
 			bsearch(&id, ret->all, ret->n, sizeof(*ret->all), gn_compare_times);

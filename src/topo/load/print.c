@@ -566,6 +566,7 @@ static void print_clients(const struct gn_topology *t, FILE *f)
 		print_nodes(t, " in ", c->nodes, c->n_nodes, f);
 		print_nodes(t, " to ", c->targets, c->n_targets, f);
 		fputs(c->spread ? " spread" : c->nearest ? " nearest" : "", f);
+		fputs(c->exchange.kind && gn_client_is_audited(t, c) ? " audit" : "", f);
 		print_text(f, "state", c->state);
 		print_duration(f, "every", c->interval);
 		print_duration(f, "timeout", c->timeout);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config/units.h"
+#include "topo/check.h"
 #include "topo/client.h"
 #include "topo/hosts.h"
 #include "topo/programs/programs.h"
@@ -657,6 +658,9 @@ static void plan_client(struct gn_planning *p, const struct gn_raw_client *raw, 
 	const size_t before = gn_diag_count(p->diag);
 
 	c->name = raw->name.text;
+	c->audit = !raw->audit.at      ? GN_AUDIT_IF_CHECKED
+		   : raw->audit.number ? GN_AUDIT_ALWAYS
+				       : GN_AUDIT_NEVER;
 	c->first = gn_client_instances(&p->t);
 	for (const struct gn_client_plan *other = p->t.clients; other < c; other++)
 		if (!strcmp(other->name, c->name))
@@ -692,6 +696,23 @@ static void plan_client(struct gn_planning *p, const struct gn_raw_client *raw, 
 		gn_yaml_warn(
 			p->reader, raw->exchange.of[GN_EXCHANGE_DRIVER].at->key_loc,
 			"\"driver\" has no effect, because each operation has its own request; remove it");
+}
+
+bool gn_client_is_audited(const struct gn_topology *t, const struct gn_client_plan *c)
+{
+	if (c->audit != GN_AUDIT_IF_CHECKED)
+		return c->audit == GN_AUDIT_ALWAYS;
+	for (const struct gn_check *k = t->checks; k < t->checks + t->n_checks; k++) {
+		if (!gn_check_concerns_requests(k) &&
+		    !(gn_check_concerns_data(k) && gn_topology_has(t, k->kind->needs, c->name)))
+			continue;
+		for (const struct gn_client_plan *named = t->clients; named < t->clients + t->n_clients;
+		     named++)
+			if ((named == c || gn_share_history(named, c)) &&
+			    (!k->subject || !strcmp(k->subject, named->name)))
+				return true;
+	}
+	return false;
 }
 
 static void share_connections(struct gn_client_plan *all, uint32_t n, enum gn_transport_kind kind)

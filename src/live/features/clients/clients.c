@@ -13,6 +13,7 @@
 #include "live/node/triggers.h"
 #include "live/uml/vm.h"
 #include "store/gaps.h"
+#include "topo/schedule/active_faults.h"
 #include "util/compat.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
@@ -58,7 +59,7 @@ static void size_guest(struct gn_feature *f, struct gn_vm_options *o)
 static int explain(const struct gn_clients *c, const struct gn_client_instance *i, const char *before,
 		   const char *text, struct gn_err *err)
 {
-	if (strncmp(text, "its driver", strlen("its driver")))
+	if (!gn_client_uses(i->plan, GN_EXCHANGE_DRIVER))
 		return gn_fail(err, -ECHILD, "%s%s: %s", before, i->label, text);
 	return gn_fail(err, -ECHILD, "%s%s: %s (standard error: nodes/%s/" GN_DRIVER_LOG ")", before,
 		       i->label, text, c->e->t->nodes[i->node].name, i->plan->name);
@@ -119,15 +120,18 @@ static int start_one(struct gn_clients *c, struct gn_client_instance *i, int hos
 		return i->pid;
 	c->running++;
 	c->starting++;
+	c->unsettled++;
 	return epoll_ctl(c->epoll, EPOLL_CTL_ADD, i->socket, &e) < 0
 		       ? gn_fail(err, -errno, "%s: epoll_ctl: %m", i->label)
 		       : 0;
 }
 
-/* Wait until at most @most clients are still starting. */
-static int await(struct gn_clients *c, uint32_t most, struct gn_err *err)
+/* Wait until the number of clients in *@pending is at most @most. */
+static int await(struct gn_clients *c, const uint32_t *pending, uint32_t most, struct gn_err *err)
 {
-	while (c->starting > most) {
+	bool is_service_late = false;
+
+	while (*pending > most) {
 		struct gn_client_record r;
 		struct epoll_event e;
 
@@ -135,6 +139,10 @@ static int await(struct gn_clients *c, uint32_t most, struct gn_err *err)
 			if (!gn_keep_waiting(&c->e->cancel))
 				return gn_fail(err, -EINTR,
 					       "interrupted during startup; no result was written");
+			const int death = is_service_late ? gn_emulation_poll_starting(c->e, err) : 0;
+
+			if (death < 0)
+				return death;
 			continue;
 		}
 		const struct gn_client_instance *i = e.data.ptr;
@@ -143,9 +151,13 @@ static int await(struct gn_clients *c, uint32_t most, struct gn_err *err)
 			return gn_fail(err, -ECHILD, "%s: its process died", i->label);
 		r.text[sizeof(r.text) - 1] = '\0';
 		gn_make_printable(r.text);
-		if (*r.text)
+		is_service_late |= r.type == GN_CLIENT_WAITING;
+		if (r.type == GN_CLIENT_WAITING)
+			gn_log(GN_LOG_INFO, "%s: %s", i->label, r.text);
+		else if (*r.text)
 			return explain(c, i, "cannot start ", r.text, err);
-		c->starting--;
+		c->starting -= r.type == GN_CLIENT_READY;
+		c->unsettled -= r.type == GN_CLIENT_SETTLED;
 	}
 	return 0;
 }
@@ -162,11 +174,11 @@ static int start_all(struct gn_feature *f, struct gn_err *err)
 
 	for (struct gn_client_instance *i = c->of; r == 0 && i < c->of + c->n; i++) {
 		/* Two processes must not set up the files of one node at the same time. */
-		r = await(c, i == c->of || i->plan != i[-1].plan ? 0 : STARTING_MAX, err);
+		r = await(c, &c->starting, i == c->of || i->plan != i[-1].plan ? 0 : STARTING_MAX, err);
 		if (r == 0 && i->plan->exchange.kind)
 			r = start_one(c, i, hosts, self, err);
 	}
-	return r < 0 ? r : await(c, 0, err);
+	return r < 0 ? r : await(c, &c->unsettled, 0, err);
 }
 
 /* The coordinator of a distributed run has no instances. */
@@ -357,6 +369,24 @@ static int poll_clients(struct gn_feature *f, gn_time next_fault, struct gn_err 
 
 /* ---- ending ---- */
 
+/* Return the targets that can recover now, as far as this machine knows. */
+static struct gn_target_set running_targets(const struct emulation *e, const struct gn_client_plan *plan)
+{
+	const struct gn_active_faults *f = gn_live_faults_in_force(e->faults, &(gn_time){ 0 });
+	struct gn_target_set set = { 0 };
+
+	for (uint32_t i = 0; i < GN_MAX(plan->n_targets, 1u); i++) {
+		const uint32_t node = plan->n_targets ? plan->targets[i] : plan->exchange.server;
+		const struct gn_node_process *p =
+			node != GN_NONE && gn_is_local(e->t, node) ? gn_nodes_program(&e->nodes, node) : NULL;
+
+		set.bits[i / 8] |=
+			(!(f && gn_active_faults_reach(f)) && (!p || (p->pid && !p->ending && !p->paused)))
+			<< i % 8;
+	}
+	return set;
+}
+
 /* End the requests, and have the clients read their values back. */
 static void finish(struct gn_feature *f, bool has_failed)
 {
@@ -365,9 +395,14 @@ static void finish(struct gn_feature *f, bool has_failed)
 	if (has_failed || f->e->interrupted)
 		return;
 	c->ended = f->e->ended;
-	for (struct gn_client_instance *i = c->of; i < c->of + c->n; i++)
+	for (struct gn_client_instance *i = c->of; i < c->of + c->n; i++) {
+		const struct gn_client_order order = { GN_CLIENT_FINISH, running_targets(f->e, i->plan),
+						       .t = c->ended };
+
 		i->awaits_silence = gn_reads_replicas(i->plan, i->id);
-	order_all(c, (struct gn_client_order){ .type = GN_CLIENT_FINISH, .t = c->ended });
+		if (i->socket >= 0)
+			send(i->socket, &order, sizeof(order), MSG_DONTWAIT | MSG_NOSIGNAL);
+	}
 }
 
 /* A client may have many records queued, so keep reading while they arrive. */

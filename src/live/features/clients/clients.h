@@ -32,7 +32,7 @@ struct gn_clients {
 	struct emulation *e;
 	gn_time ended; /* 0 until the clients were told to finish */
 	int epoll;
-	uint32_t n, running, starting;
+	uint32_t n, running, starting, unsettled;
 	bool aborted;
 	struct gn_err failure;			/* the first one of a client process or its driver */
 	struct gn_announced_targets *announced; /* by client; NULL if none follows a state */

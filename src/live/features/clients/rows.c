@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Stores the records of the client processes in the tables `client`, `request`, `extra_write`, `durability`,
- * `lost_write`, `operation` and `workload`. */
+/* Stores the records of the client processes, as in the tables `request`, `durability` and `operation`. */
 #include <string.h>
 
 #include "live/features/clients/clients.h"
@@ -77,6 +76,32 @@ static void write_request(struct gn_clients *c, struct gn_client_instance *i,
 			    gn_text(operation)));
 }
 
+static void write_probe(struct gn_clients *c, const struct gn_client_instance *i,
+			const struct gn_client_record *r)
+{
+	static const char *const stages[GN_AUDIT_STAGES] = { "before", "during", "after" };
+
+	gn_store_row(
+		c->e->store, GN_TABLE_AUDIT,
+		GN_ROW(gn_id(i->id), gn_text(stages[r->operation.round]), gn_ns(r->operation.t),
+		       gn_ns(r->latency), gn_id(r->target), gn_text(gn_exchange_outcome_name(r->outcome)),
+		       gn_text(r->outcome ? r->text : NULL), duration_or_null(r->connect),
+		       gn_text(i->plan->workload.model ? gn_op_function_name(r->operation.function) : NULL)));
+}
+
+static void write_verdict(struct gn_clients *c, struct gn_client_instance *i,
+			  const struct gn_client_record *r)
+{
+	i->judged = true;
+	if (!i->plan->verify.exchange.kind)
+		return;
+	i->acknowledged = i->acknowledged ? r->acknowledged : 0; /* the audit's writes alone are no test */
+	write_durability(c, i, r->number,
+			 !i->acknowledged ? "no write was acknowledged"
+			 : *r->text	  ? r->text
+					  : NULL);
+}
+
 static void write_lost(struct gn_clients *c, struct gn_client_instance *i, const struct gn_client_record *r)
 {
 	const gn_time t = r->operation.t;
@@ -126,9 +151,10 @@ static bool is_valid(const struct gn_clients *c, const struct gn_client_instance
 		       i->plan->workload.operations[r->operation.function].weight;
 	if (r->type == GN_CLIENT_VERDICT)
 		return i->plan->verify.exchange.kind || gn_reads_replicas(i->plan, i->id);
-	if (r->type != GN_CLIENT_REQUEST && r->type != GN_CLIENT_LOST)
-		return true;
-	return is_in_range && r->outcome < GN_REPLY_OUTCOMES && r->operation.t <= t->duration;
+	if (r->type == GN_CLIENT_GAP)
+		return r->number >= GN_GAP_FIRST_OF_CLIENT && r->number < GN_GAP_UNKNOWN;
+	return is_in_range && r->outcome < GN_REPLY_OUTCOMES && r->operation.round < GN_AUDIT_STAGES &&
+	       r->operation.t <= (r->type == GN_CLIENT_REQUEST ? t->duration : INT64_MAX / 2);
 }
 
 bool gn_client_rows_add(struct gn_clients *c, struct gn_client_instance *i, struct gn_client_record *r)
@@ -145,12 +171,18 @@ bool gn_client_rows_add(struct gn_clients *c, struct gn_client_instance *i, stru
 		write_lost(c, i, r);
 		return true;
 	case GN_CLIENT_VERDICT:
-		i->judged = true;
-		if (i->plan->verify.exchange.kind)
-			write_durability(c, i, r->number,
-					 !i->acknowledged ? "no write was acknowledged"
-					 : *r->text	  ? r->text
-							  : NULL);
+		write_verdict(c, i, r);
+		return true;
+	case GN_CLIENT_PROBE:
+		write_probe(c, i, r);
+		return true;
+	case GN_CLIENT_READ_BACK:
+		gn_store_row(c->e->store, GN_TABLE_READ_BACK,
+			     GN_ROW(gn_id(i->id), gn_id(r->target), gn_integer(r->number)));
+		return true;
+	case GN_CLIENT_GAP:
+		gn_store_gap(c->e->store, (struct gn_gap){ r->number, (int64_t)r->operation.t, i->node,
+							   i->label, .problem = r->text });
 		return true;
 	case GN_CLIENT_TEXT:
 		return gn_buffer_add(&i->value, r->text, strlen(r->text), GN_READING_MAX);
@@ -161,7 +193,7 @@ bool gn_client_rows_add(struct gn_clients *c, struct gn_client_instance *i, stru
 		i->doubt = gn_strdup(r->text);
 		return true;
 	case GN_CLIENT_WAITING:
-		gn_log(GN_LOG_INFO, "%s: %s; reading again for up to %.0f s", i->label, r->text,
+		gn_log(GN_LOG_INFO, "%s: %s; asking again for up to %.0f s", i->label, r->text,
 		       (double)r->latency / GN_SEC);
 		return true;
 	case GN_CLIENT_DONE:
@@ -175,6 +207,7 @@ bool gn_client_rows_add(struct gn_clients *c, struct gn_client_instance *i, stru
 	case GN_CLIENT_ALIVE:
 		return true;
 	case GN_CLIENT_READY:
+	case GN_CLIENT_SETTLED:
 		break;
 	}
 	return false;

@@ -5,7 +5,6 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-
 enum { BATCH = 16 }; /* operations on one socket before the others get their turn */
 
 static void note_transfer(const struct gn_port_forwarder *f, uint32_t target)

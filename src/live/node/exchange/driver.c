@@ -5,8 +5,7 @@
  *
  * A failure of the driver must not be taken for one of the service. While operations are in flight, the
  * driver therefore gets pings, which its read loop answers at once. A timeout counts against the service only
- * if the driver answered them promptly. store/service/requests.c recognizes the other requests by the words
- * "the driver" in their details.
+ * if the driver answered them promptly. Otherwise the request counts as unfinished.
  */
 #include <fcntl.h>
 #include <inttypes.h>

@@ -38,8 +38,9 @@ struct gn_exchange_result {
 	bool truncated; /* the reply was longer than reply_max */
 	bool no_effect; /* the request failed and certainly changed nothing, as when it was never sent */
 	bool rejected;	/* with GN_REPLY_OK: the comparison of a compare-and-set failed (driver and SQL) */
-	int status;	/* the HTTP status, or 0 */
-	gn_dur connect; /* from the start until a new TCP connection was ready for the request, or 0 */
+	bool is_presumed; /* only the words of the reply suggest the failure */
+	int status;	  /* the HTTP status, or 0 */
+	gn_dur connect;	  /* from the start until a new TCP connection was ready for the request, or 0 */
 	/* The untrusted HTTP body, TCP or UDP reply, or standard output: @n bytes, followed by a NUL. */
 	const char *reply;
 	size_t n;
@@ -69,6 +70,9 @@ struct gn_exchanger_options {
 	const struct gn_exchange_plan *plan;
 	struct gn_session *session; /* needed for a driver and for SQL */
 	size_t reply_max;	    /* bytes of a reply that are kept */
+	/* Each exchange opens its own connection. One that only connects also waits until the program closes
+	 * it. */
+	bool never_reuses;
 	/* Called once per exchange, never from gn_exchange_start(). It may start exchanges.
 	 * @result is borrowed for the call. */
 	void (*on_done)(void *context, uint64_t tag, const struct gn_exchange_result *result);

@@ -443,6 +443,7 @@ static bool set_request(struct http_exchange *h, const struct gn_named_text *var
 		curl.curl_easy_setopt(h->easy, CURLOPT_POSTFIELDS, h->body);
 	}
 	curl.curl_easy_setopt(h->easy, CURLOPT_HTTPHEADER, h->headers);
+	curl.curl_easy_setopt(h->easy, CURLOPT_FORBID_REUSE, (long)h->e.x->o.never_reuses);
 	curl.curl_easy_setopt(h->easy, CURLOPT_PRIVATE, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_WRITEDATA, h);
 	curl.curl_easy_setopt(h->easy, CURLOPT_HEADERDATA, h);

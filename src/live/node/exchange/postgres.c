@@ -88,6 +88,7 @@ struct pool {
 	struct gn_session *s;
 	struct gn_event_loop *loop;
 	const struct gn_database_plan *plan;
+	uint32_t connections; /* the most to one server */
 	struct server *servers;
 	uint64_t cas_text; /* the hash of the first text that a cas has returned, or 0 */
 	bool has_inserted; /* an INSERT of a value has reported a row */
@@ -548,7 +549,7 @@ static void connect_to(struct connection *c, const struct gn_host_addresses *fou
 
 static void continue_connecting(struct connection *c)
 {
-	if (c->state == CONNECTING && count_accepted(c->server) >= c->server->pool->plan->connections) {
+	if (c->state == CONNECTING && count_accepted(c->server) >= c->server->pool->connections) {
 		close_connection(c);
 		return;
 	}
@@ -681,7 +682,7 @@ static void on_dispatch(struct gn_timer *timer)
 	give_up_silent_addresses(s);
 	for (uint32_t left = s->n_waiting; left; left--) {
 		const uint32_t attempts = s->count[RESOLVING] + s->count[CONNECTING];
-		const uint32_t room = s->pool->plan->connections - count_accepted(s);
+		const uint32_t room = s->pool->connections - count_accepted(s);
 
 		if (!s->waiting || !room ||
 		    (now < s->attempted + ATTEMPT_INTERVAL &&
@@ -765,7 +766,7 @@ static void stop(struct gn_transfer *e)
 	c->exchange = NULL;
 	if (status == PQTRANS_ACTIVE)
 		ioctl(pq.PQsocket(c->pg), SIOCOUTQ, &unacknowledged);
-	if (status == PQTRANS_IDLE || !unacknowledged) {
+	if (status == PQTRANS_IDLE ? !e->x->o.never_reuses : !unacknowledged) {
 		set_state(c, status == PQTRANS_IDLE ? IDLE : ABANDONED);
 		if (c->state == ABANDONED)
 			probe(c, true);
@@ -798,6 +799,7 @@ static void open_pool(struct gn_exchanger *x)
 	struct pool *pool = s->pools[GN_EXCHANGE_SQL] = gn_alloc(1, sizeof(*pool));
 
 	*pool = (struct pool){ .s = s, .loop = x->o.loop, .plan = x->o.plan->database };
+	pool->connections = x->o.never_reuses ? 2 : pool->plan->connections; /* a read and a write */
 	clear_environment();
 	/* A socket that does not exist ends this attempt as soon as libpq has accepted the options. */
 	PGconn *pg = start_connecting(pool->plan, NO_FILE, NULL);

@@ -194,10 +194,12 @@ static bool receive(struct socket_exchange *s)
 	return s->closed || e->result.outcome || is_complete(s);
 }
 
-/* A plan that neither sends nor expects anything tests only whether the server accepts connections. */
-static bool only_connects(const struct gn_exchange_plan *plan)
+/* The kernel completes a handshake alone, but only a running program reacts to the end of its input. */
+static bool has_connected(struct socket_exchange *s)
 {
-	return !plan->send && !plan->expect && !plan->end && !plan->resp;
+	struct gn_descriptor *d = &s->c->d;
+
+	return !s->e.x->o.never_reuses || d->ready != EPOLLOUT || shutdown(d->fd, SHUT_WR) < 0;
 }
 
 static void on_ready(struct gn_descriptor *d)
@@ -217,7 +219,8 @@ static void on_ready(struct gn_descriptor *d)
 		r = 0;
 	if (r < 0)
 		gn_exchange_fail_errno(&s->e, -r);
-	if (r < 0 || only_connects(s->e.x->o.plan) || (d->ready != EPOLLOUT && receive(s)))
+	if (r < 0 || (gn_exchange_only_connects(s->e.x->o.plan) ? has_connected(s)
+								: d->ready != EPOLLOUT && receive(s)))
 		gn_exchange_finish(&s->e);
 }
 
@@ -370,8 +373,8 @@ static void stop(struct gn_transfer *e)
 		return;
 	if (e->result.outcome && e->result.outcome != GN_REPLY_UNEXPECTED)
 		s->server->first = s->c->address + 1;
-	if (is_tcp(e->x) && !e->result.outcome && !s->closed && s->length && s->sent == s->length &&
-	    s->c->server->n_idle < IDLE_MAX)
+	if (is_tcp(e->x) && !e->x->o.never_reuses && !e->result.outcome && !s->closed && s->length &&
+	    s->sent == s->length && s->c->server->n_idle < IDLE_MAX)
 		put_idle(s->c);
 	else
 		close_connection(s->c);

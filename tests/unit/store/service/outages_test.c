@@ -395,7 +395,7 @@ static enum gn_check_outcome outcome_of(enum gn_metric_id metric, double limit, 
 	const struct gn_check c = { &kind, .bound = limit * MS };
 	struct gn_judgment j;
 
-	assert_int_equal(gn_judge_check(NULL, &c, db, GN_AS_EXECUTED, &j, NULL), 0);
+	assert_int_equal(gn_judge_check(&(struct gn_topology){ 0 }, &c, db, GN_AS_EXECUTED, &j, NULL), 0);
 	sqlite3_close(db);
 	return j.outcome;
 }

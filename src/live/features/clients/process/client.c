@@ -63,7 +63,7 @@ gn_time gn_client_due(const struct gn_client *c, uint32_t number)
 	const struct gn_client_plan *p = c->plan;
 
 	if (number >= GN_FIRST_EXTRA_WRITE)
-		return c->extra.times[number - GN_FIRST_EXTRA_WRITE] - c->start;
+		return gn_client_time(c, c->extra.times[number - GN_FIRST_EXTRA_WRITE]);
 	return p->start + (c->o->instance - p->first) * p->interval / p->n_nodes + number * p->interval;
 }
 
@@ -82,13 +82,14 @@ static void report_unsent(struct gn_client *c, struct gn_client_record *r, bool 
 	gn_client_report(c, r);
 }
 
-static void remember(struct gn_client *c, const struct gn_client_record *r)
+void gn_client_remember(struct gn_client *c, struct gn_acknowledgment write)
 {
+	if (!c->read_back)
+		return;
 	if (gn_grow(&c->writes, c->n_writes, &c->cap_writes, sizeof(*c->writes)))
 		c->out_of_memory = true;
 	else
-		c->writes[c->n_writes++] =
-			(struct gn_acknowledgment){ r->latency, r->number, r->target, false };
+		c->writes[c->n_writes++] = write;
 }
 
 void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum gn_op_function function,
@@ -107,8 +108,10 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum
 
 	c->in_flight--;
 	gn_extra_writes_plan(c, result->outcome ? GN_NEVER : r.latency, now);
-	if (!result->outcome && c->read_back)
-		remember(c, &r);
+	c->is_served = !result->outcome;
+	if (c->is_served && c->started_early)
+		gn_client_report_gap(c, GN_GAP_UNREADY_SERVICE,
+				     "reached a service that had not answered before time zero");
 	if (result->local) {
 		report_unsent(c, &r, !result->no_effect, result->detail);
 		return;
@@ -127,8 +130,15 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum
 
 static void on_done(void *context, uint64_t tag, const struct gn_exchange_result *result)
 {
-	gn_client_complete(context, tag, gn_client_target(context, gn_failovers_of(tag)), GN_OP_ADD, result,
-			   gn_now());
+	struct gn_client *c = context;
+	const uint32_t number = (uint32_t)tag, target = gn_client_target(c, gn_failovers_of(tag));
+	const gn_time now = gn_now();
+	struct gn_exchange_result reply = *result;
+
+	if (gn_reply_examine(c, GN_OP_ADD, false, &reply))
+		gn_client_remember(
+			c, (struct gn_acknowledgment){ now - planned(c, number), number, .target = target });
+	gn_client_complete(c, tag, target, GN_OP_ADD, &reply, now);
 }
 
 void gn_client_send(struct gn_client *c, uint32_t number)
@@ -203,7 +213,7 @@ int gn_client_exchanger(struct gn_client *c, struct gn_exchanger_options o, stru
 	o.loop = &c->loop;
 	o.topology = c->o->topology;
 	o.node = c->o->node;
-	o.session = &c->session;
+	o.session = o.session ?: &c->session;
 	const int r = gn_exchanger_new(&o, ret, err);
 
 	if (r == 0)
@@ -242,10 +252,10 @@ struct process {
 	struct gn_reaper reaper;
 	struct gn_timer flush;
 	gn_time flushed;
-	enum { RUNNING, FINISHING, VERIFYING, OVER } stage;
-	bool verifies;
-	struct gn_client_order final; /* GN_CLIENT_READ_REPLICAS, once it has arrived */
-	int adds;		      /* the file of that order */
+	enum { RUNNING, FINISHING, VERIFYING } stage;
+	struct gn_client_order finish; /* GN_CLIENT_FINISH, once it has arrived */
+	struct gn_client_order final;  /* GN_CLIENT_READ_REPLICAS, once it has arrived */
+	int adds;		       /* the file of that order */
 };
 
 /* ---- records ---- */
@@ -257,6 +267,32 @@ void gn_client_report(struct gn_client *c, const struct gn_client_record *r)
 		c->out_of_memory = true;
 	else
 		c->queue[c->n_queued++] = *r;
+}
+
+void gn_client_tell(struct gn_client *c, enum gn_client_record_type type, const char *fmt, ...)
+{
+	struct gn_client_record r = { .type = (uint8_t)type };
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(r.text, sizeof(r.text), fmt, args);
+	va_end(args);
+	send(c->o->socket, &r, sizeof(r), MSG_NOSIGNAL);
+}
+
+void gn_client_report_gap(struct gn_client *c, enum gn_gap_kind kind, const char *fmt, ...)
+{
+	struct gn_client_record r = { .type = GN_CLIENT_GAP, .number = kind };
+	va_list args;
+
+	if (c->has_reported_gap[kind])
+		return;
+	c->has_reported_gap[kind] = true;
+	r.operation.t = gn_client_time(c, gn_now());
+	va_start(args, fmt);
+	vsnprintf(r.text, sizeof(r.text), fmt, args);
+	va_end(args);
+	gn_client_report(c, &r);
 }
 
 void gn_client_report_wait(struct gn_client *c, gn_time deadline, const char *fmt, ...)
@@ -323,7 +359,7 @@ static void on_order(struct gn_descriptor *d)
 	GN_CLEANUP(gn_close_p) int file = -1;
 
 	if (!gn_receive_with_fd(d->fd, &order, sizeof(order), &file) || order.type == GN_CLIENT_ABORT) {
-		p->stage = OVER;
+		c->is_aborted = true;
 		return;
 	}
 	if (order.type == GN_CLIENT_FOLLOW) {
@@ -340,10 +376,12 @@ static void on_order(struct gn_descriptor *d)
 		c->start = order.t;
 		c->end = c->start + GN_MIN(c->plan->until, c->o->topology->duration);
 		gn_timer_set(&c->loop, &p->flush, c->start + FLUSH_INTERVAL);
+		if (c->audit)
+			gn_audit_begin(c->audit);
 	} else {
 		c->end = GN_MIN(c->end, order.t);
 		p->stage = FINISHING;
-		p->verifies = c->read_back || gn_reads_replicas(c->plan, c->o->instance);
+		p->finish = order;
 	}
 	client_send_due(c);
 }
@@ -411,30 +449,50 @@ static int set_up(struct process *p, struct gn_err *err)
 	r = client_requests_open(c, err);
 	if (r == 0 && c->plan->verify.exchange.kind)
 		r = gn_read_back_open(c, err);
-	r = r ?: gn_client_prepare(c, err);
-	if (r == 0)
-		gn_extra_writes_open(c);
-	return r;
+	r = r ?: gn_audit_open(c, err);
+	return r ?: gn_client_prepare(c, err);
+}
+
+bool gn_client_wait(struct gn_client *c, gn_time until)
+{
+	if (!gn_client_goes_on(c) || (until != GN_NEVER && gn_now() >= until))
+		return false;
+	gn_event_loop_run_once(&c->loop, until);
+	return true;
+}
+
+static void read_replicas(struct process *p)
+{
+	struct gn_client *c = &p->c;
+
+	while (p->final.type != GN_CLIENT_READ_REPLICAS)
+		if (!gn_client_wait(c, GN_NEVER))
+			return;
+	gn_workload_read_replicas(c->workload, &p->final, p->adds);
+	while (!gn_workload_is_over(c->workload) && gn_client_wait(c, GN_NEVER))
+		;
 }
 
 static void run(struct process *p)
 {
 	struct gn_client *c = &p->c;
 
-	while (p->stage != OVER && !c->out_of_memory && !*c->session.failure) {
-		gn_event_loop_run_once(&c->loop, GN_NEVER);
-		if (p->stage == FINISHING && !c->next.serial && !c->in_flight && !c->session.is_waiting) {
-			p->stage = p->verifies ? VERIFYING : OVER;
-			if (p->verifies && c->read_back)
-				gn_read_back_begin(c->read_back);
-		}
-		if (p->stage != VERIFYING)
-			continue;
-		if (p->final.type == GN_CLIENT_READ_REPLICAS)
-			gn_workload_read_replicas(c->workload, &p->final, p->adds);
-		if (c->workload ? gn_workload_is_over(c->workload) : gn_read_back_is_over(c->read_back))
-			p->stage = OVER;
+	if (c->audit)
+		gn_audit_await_service(c->audit);
+	gn_extra_writes_open(c);
+	gn_client_tell(c, GN_CLIENT_SETTLED, "%s", c->session.failure);
+	while ((p->stage == RUNNING || c->next.serial || c->in_flight || c->session.is_waiting) &&
+	       gn_client_wait(c, GN_NEVER))
+		;
+	p->stage = VERIFYING;
+	if (c->audit) {
+		gn_audit_finish(c->audit, &p->finish.in_state);
+		gn_audit_cancel(c->audit);
 	}
+	if (c->read_back)
+		gn_read_back_run(c->read_back);
+	if (gn_reads_replicas(c->plan, c->o->instance))
+		read_replicas(p);
 	if (c->workload)
 		gn_workload_cancel(c->workload);
 	else
@@ -445,24 +503,21 @@ static void run(struct process *p)
 int gn_client_process_main(const struct gn_client_process_options *o)
 {
 	struct process p = { .c = { .o = o, .plan = o->plan } };
-	struct gn_client_record record = { .type = GN_CLIENT_READY };
 	struct gn_err err = { "" };
 
 	prctl(PR_SET_NAME, "client", 0, 0, 0);
 	const int r = set_up(&p, &err);
 
-	if (r < 0)
-		snprintf(record.text, sizeof(record.text), "%.*s", (int)sizeof(record.text) - 1, err.text);
-	send(o->socket, &record, sizeof(record), MSG_NOSIGNAL);
+	gn_client_tell(&p.c, GN_CLIENT_READY, "%s", r < 0 ? err.text : "");
 	if (r < 0)
 		return EXIT_FAILURE;
 	run(&p);
 	const int64_t p99 = gn_lateness_quantile(p.c.lateness, 99);
+	struct gn_client_record record = { .type = GN_CLIENT_DONE,
+					   .lateness_p99 =
+						   p99 < 0 ? 0 : GN_MIN((gn_dur)p99, p.c.lateness_max),
+					   .lateness_max = GN_MAX(p.c.lateness_max, p.c.session.lateness) };
 
-	record = (struct gn_client_record){ .type = GN_CLIENT_DONE,
-					    .lateness_p99 =
-						    p99 < 0 ? 0 : GN_MIN((gn_dur)p99, p.c.lateness_max),
-					    .lateness_max = GN_MAX(p.c.lateness_max, p.c.session.lateness) };
 	if (*p.c.session.failure) {
 		record.type = GN_CLIENT_FAILED;
 		strcpy(record.text, p.c.session.failure);

@@ -17,11 +17,18 @@
 #include "live/node/exchange/exchange.h"
 #include "live/node/mounts.h"
 #include "live/node/shared.h"
+#include "store/gaps.h"
+#include "store/service/audit.h"
 
-/* The targets of a client that are in the state that it follows, by their index in the plan. */
+/* Some targets of a client, by their index in the plan. */
 struct gn_target_set {
 	uint8_t bits[GN_CLIENT_TARGETS_MAX / 8];
 };
+
+static inline bool gn_target_set_has(const struct gn_target_set *set, uint32_t i)
+{
+	return set->bits[i / 8] >> i % 8 & 1;
+}
 
 struct gn_client_order {
 	enum {
@@ -33,8 +40,9 @@ struct gn_client_order {
 		GN_CLIENT_ABORT,	 /* report the requests in flight as unfinished, and exit */
 		GN_CLIENT_FOLLOW,	 /* .in_state has changed */
 	} type;
-	struct gn_target_set in_state;
-	gn_time t; /* CLOCK_MONOTONIC */
+	struct gn_target_set
+		in_state; /* for GN_CLIENT_FINISH, the targets that no fault keeps from answering */
+	gn_time t;	  /* CLOCK_MONOTONIC */
 	/* GN_CLIENT_READ_REPLICAS comes with a file that has the gn_value_id() of each add that the other
 	 * clients of the history have acknowledged. This is their number, or SIZE_MAX if some are unknown. */
 	size_t n_adds;
@@ -42,6 +50,7 @@ struct gn_client_order {
 
 enum gn_client_record_type {
 	GN_CLIENT_READY,     /* the first record; .text is empty, or says why the client cannot run */
+	GN_CLIENT_SETTLED,   /* time zero need not wait any longer; only GN_CLIENT_WAITING comes in between */
 	GN_CLIENT_ALIVE,     /* sent regularly when there is nothing else to send */
 	GN_CLIENT_REQUEST,   /* a request has a result; .text is its detail */
 	GN_CLIENT_LOST,	     /* the read-back did not find an acknowledged request's value */
@@ -50,7 +59,10 @@ enum gn_client_record_type {
 	GN_CLIENT_TEXT,	     /* .text is a part of the next operation's value */
 	GN_CLIENT_OPERATION, /* .number is its key, .latency its length, and .text the rest of its value */
 	GN_CLIENT_DOUBT,     /* .text says why the reply to a read could not be interpreted */
-	GN_CLIENT_WAITING,   /* .text says why the values are read again at the end */
+	GN_CLIENT_WAITING,   /* .text says why the start or the end of the run is delayed */
+	GN_CLIENT_PROBE, /* like a request, but of the audit; .operation.round is its enum gn_audit_stage */
+	GN_CLIENT_READ_BACK, /* .target lacks .number of the acknowledged values */
+	GN_CLIENT_GAP,	     /* .number is its enum gn_gap_kind, and .text its problem */
 	GN_CLIENT_DONE,	     /* the last record */
 	GN_CLIENT_FAILED,    /* the last record instead; .text is gn_session.failure */
 };
@@ -69,6 +81,7 @@ struct gn_client_record {
 	uint8_t rejected; /* 1: the request was a cas whose comparison failed */
 	uint32_t number;  /* of the request, from 0; for GN_CLIENT_VERDICT, the number of unverified values */
 	uint32_t target;  /* a node, or GN_NONE */
+	uint32_t acknowledged; /* GN_CLIENT_VERDICT: the writes that the read-back has looked for */
 	gn_dur latency;
 	gn_dur connect;			   /* as in struct gn_exchange_result */
 	gn_dur lateness_p99, lateness_max; /* GN_CLIENT_DONE: of the client itself */
@@ -108,12 +121,23 @@ struct gn_acknowledgment {
 	gn_dur latency;
 	uint32_t number, target;
 	bool found; /* by the read-back */
+	bool is_audit;
+};
+
+/* The forms of the replies to one operation; see replies.c. */
+struct gn_reply_forms {
+	struct gn_form_set {
+		uint32_t all[16], n;
+	} healthy, tolerated; /* the latter do not fail the audit, but acknowledge nothing */
+	uint32_t n_replies;
+	uint32_t code_position; /* of the word that is a status code, from 1; or 0 */
+	gn_time calm_until;	/* since the start of the run; 0 until it is needed */
 };
 
 struct gn_extra_writes {
 	struct gn_timer timer;
 	gn_time stop;	/* the next planned stop of a program, or GN_NEVER */
-	gn_time *times; /* of all extra writes */
+	gn_time *times; /* of all requests outside the timetable, including those of the audit */
 	size_t n, cap;
 };
 
@@ -122,9 +146,9 @@ struct gn_client {
 	const struct gn_client_plan *plan;
 	struct gn_event_loop loop;
 	struct gn_session session;
-	struct gn_exchanger *requests;			      /* NULL with a workload */
-	struct gn_workload *workload;			      /* NULL without `model` */
-	struct gn_exchanger *exchangers[GN_CLIENT_EXCHANGES]; /* all of the process */
+	struct gn_exchanger *requests;				  /* NULL with a workload */
+	struct gn_workload *workload;				  /* NULL without `model` */
+	struct gn_exchanger *exchangers[2 * GN_CLIENT_EXCHANGES]; /* all of the process */
 	uint32_t n_exchangers;
 	struct gn_read_back *read_back; /* NULL without `verify` */
 	struct gn_timer next;		/* the next request */
@@ -139,6 +163,12 @@ struct gn_client {
 	struct gn_acknowledgment *writes;
 	size_t n_writes, cap_writes;
 	struct gn_extra_writes extra;
+	struct gn_audit *audit; /* or NULL */
+	struct gn_reply_forms forms[GN_WORKLOAD_FUNCTIONS];
+	bool has_reported_gap[GN_GAP_UNKNOWN];
+	bool started_early; /* time zero gave up waiting for the service */
+	bool is_served;	    /* the latest request has succeeded */
+	bool is_aborted;
 	bool has_reported_wait;
 	bool out_of_memory; /* a record or an acknowledgment is missing */
 	struct gn_client_record *queue;
@@ -150,10 +180,34 @@ struct gn_client {
 /* Queue a record for the main process. */
 void gn_client_report(struct gn_client *c, const struct gn_client_record *r);
 
+/* Before time zero, send a record with this text ahead of the queued ones. */
+void gn_client_tell(struct gn_client *c, enum gn_client_record_type type, const char *fmt, ...)
+	GN_PRINTF(3, 4);
+
+/* Report a gap with this problem, unless the client has reported one of that @kind. */
+void gn_client_report_gap(struct gn_client *c, enum gn_gap_kind kind, const char *fmt, ...) GN_PRINTF(3, 4);
+
 /* Tell the user, once, why the end of the run may take until @deadline. */
 void gn_client_report_wait(struct gn_client *c, gn_time deadline, const char *fmt, ...) GN_PRINTF(3, 4);
 
-/* Create an exchanger in the client's node and event loop, which @o need not name. */
+static inline bool gn_client_goes_on(const struct gn_client *c)
+{
+	return !c->is_aborted && !c->out_of_memory && !*c->session.failure;
+}
+
+/* Run the event loop once. Return: false, without doing so, if the client must stop or @until has passed. */
+bool gn_client_wait(struct gn_client *c, gn_time until);
+
+/* Convert @t to the time since the start of the run. All that precedes the run has the time 0. */
+static inline gn_time gn_client_time(const struct gn_client *c, gn_time t)
+{
+	return c->start && t > c->start ? t - c->start : 0;
+}
+
+/* Keep a write for the read-back, if the client has one. */
+void gn_client_remember(struct gn_client *c, struct gn_acknowledgment write);
+
+/* Create an exchanger in the client's node, event loop and session, which @o need not name. */
 int gn_client_exchanger(struct gn_client *c, struct gn_exchanger_options o, struct gn_exchanger **ret,
 			struct gn_err *err);
 
@@ -213,11 +267,37 @@ void gn_client_follow(struct gn_client *c, const struct gn_target_set *in_state)
 
 /* ---- extra_writes.c ---- */
 
-/* Call this last before the client reports that it is ready. */
+/* Return a new number for a request that is sent outside the timetable at the time @now. */
+uint32_t gn_extra_write_number(struct gn_client *c, gn_time now);
+
+/* Call this last before time zero. */
 void gn_extra_writes_open(struct gn_client *c);
 
 /* Set the timer after each reply. @latency is that of the request, or GN_NEVER if it failed. */
 void gn_extra_writes_plan(struct gn_client *c, gn_dur latency, gn_time now);
+
+/* ---- replies.c ---- */
+
+/* Turn a successful @reply that is an error message into a failure. Return: whether it acknowledges a write.
+ */
+bool gn_reply_examine(struct gn_client *c, enum gn_op_function function, bool is_audit,
+		      struct gn_exchange_result *reply);
+
+/* ---- audit.c ---- */
+
+/* Set c->audit, if this instance audits the targets. */
+int gn_audit_open(struct gn_client *c, struct gn_err *err);
+
+/* The three stages. The first and the last run the event loop until they are over. */
+void gn_audit_await_service(struct gn_audit *a);
+void gn_audit_begin(struct gn_audit *a);
+void gn_audit_finish(struct gn_audit *a, const struct gn_target_set *running);
+
+void gn_audit_complete(struct gn_audit *a, uint32_t index, const struct gn_exchange_result *reply);
+void gn_audit_cancel(struct gn_audit *a);
+
+/* Return whether the target at this @position of the plan did not answer after the run. */
+bool gn_audit_is_silent(const struct gn_audit *a, uint32_t position);
 
 /* ---- prepare.c ---- */
 
@@ -228,9 +308,8 @@ int gn_client_prepare(struct gn_client *c, struct gn_err *err);
 
 int gn_read_back_open(struct gn_client *c, struct gn_err *err);
 
-/* Begin to read the acknowledged writes back. The result is reported when gn_read_back_is_over(). */
-void gn_read_back_begin(struct gn_read_back *b);
-bool gn_read_back_is_over(const struct gn_read_back *b);
+/* Run the event loop until the acknowledged writes have been read back, and report the result. */
+void gn_read_back_run(struct gn_read_back *b);
 
 /* ---- workload.c and final_reads.c ---- */
 
@@ -239,10 +318,17 @@ int gn_workload_open(struct gn_client *c, struct gn_err *err);
 /* Send the operation for the request with @tag. It ends in gn_client_complete(). */
 void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_time deadline);
 
+/* Return the options of an exchanger for gn_workload_probe(), without its plan. */
+struct gn_exchanger_options gn_workload_exchanger_options(struct gn_workload *w);
+
+/* Send an operation of the audit, which ends in gn_audit_complete() with @index. Return: its start. */
+gn_time gn_workload_probe(struct gn_workload *w, struct gn_exchanger *x, enum gn_op_function function,
+			  uint32_t target, uint32_t index, gn_time deadline);
+
 /* End the operations in flight, except for final reads. */
 void gn_workload_cancel(struct gn_workload *w);
 
-/* Begin the final reads, unless they have begun. No operation may be in flight. @adds is the file of @order,
+/* Begin the final reads. No operation may be in flight. @adds is the file of @order,
  * or -1. */
 void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order, int adds);
 bool gn_workload_is_over(const struct gn_workload *w);

@@ -42,17 +42,19 @@ static gn_time next_stop(const struct gn_client *c, gn_time now)
 	return next;
 }
 
+uint32_t gn_extra_write_number(struct gn_client *c, gn_time now)
+{
+	*GN_APPEND(c->extra.times, c->extra.n, c->extra.cap) = now;
+	return GN_FIRST_EXTRA_WRITE + (uint32_t)c->extra.n - 1;
+}
+
 static void send_write(struct gn_timer *timer)
 {
 	struct gn_client *c = timer->context;
-	struct gn_extra_writes *x = &c->extra;
-	const uint32_t number = GN_FIRST_EXTRA_WRITE + (uint32_t)x->n;
 	const gn_time now = gn_now();
 
-	if (now >= GN_MIN(x->stop, c->end) || c->in_flight) /* the next reply sets the timer again */
-		return;
-	*GN_APPEND(x->times, x->n, x->cap) = now;
-	gn_client_send(c, number);
+	if (now < GN_MIN(c->extra.stop, c->end) && !c->in_flight) /* the next reply sets the timer again */
+		gn_client_send(c, gn_extra_write_number(c, now));
 }
 
 /* A server starts the timer for its syncs just before time zero, so with a round period, it would sync just
@@ -62,10 +64,10 @@ void gn_extra_writes_open(struct gn_client *c)
 	const bool is_used = is_checked(c->o->topology, c->plan);
 	const gn_time ready = gn_now() + (is_used ? PHASE_SHIFT : 0);
 
-	c->extra = (struct gn_extra_writes){ { .on_expire = send_write, .context = c },
-					     .stop = is_used ? 0 : GN_NEVER };
-	while (gn_now() < ready)
-		gn_event_loop_run_once(&c->loop, ready);
+	c->extra.timer = (struct gn_timer){ .on_expire = send_write, .context = c };
+	c->extra.stop = is_used ? 0 : GN_NEVER;
+	while (gn_client_wait(c, ready))
+		;
 }
 
 void gn_extra_writes_plan(struct gn_client *c, gn_dur latency, gn_time now)

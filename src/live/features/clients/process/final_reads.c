@@ -142,8 +142,6 @@ void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_ord
 {
 	struct final_reads *f = &w->final;
 
-	if (f->replicas)
-		return;
 	f->replicas = gn_alloc(w->plan->n_replicas, sizeof(*f->replicas));
 	f->pause = (struct gn_timer){ .on_expire = begin_round, .context = w };
 	f->knows_adds = read_adds(w, adds, order->n_adds);

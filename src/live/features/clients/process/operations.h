@@ -10,7 +10,8 @@ enum { KEY_TEXT_SIZE = 13 };
 struct operation {
 	enum gn_op_function function;
 	uint32_t key, target;
-	uint64_t request; /* the tag for gn_client_complete(), or for a final read the index of the replica */
+	uint64_t request; /* the tag for gn_client_complete(), or the index of a replica or of a probe */
+	bool is_audit;
 	gn_time started;
 	bool is_outdated; /* a cas compares with an earlier value than the latest */
 	char key_text[KEY_TEXT_SIZE], old[GN_VALUE_TEXT_SIZE];
@@ -49,6 +50,11 @@ struct gn_workload {
 	/* What each replica has done with this instance's reads before the final ones. */
 	enum answers { NO_ANSWER, ONLY_REFUSED, SERVED } * answers;
 	bool is_proven, has_doubted; /* see struct gn_reading_options, and GN_CLIENT_DOUBT */
+	/* The audit reads the same register for as long as a target lags, so that it sees the whole
+	 * staleness. */
+	struct {
+		uint32_t key, current_reads;
+	} audited;
 	struct final_reads final;
 };
 
@@ -58,9 +64,9 @@ static inline bool gn_reply_is_refusal(const struct gn_exchange_result *reply)
 	return !reply->local && (reply->outcome == GN_REPLY_UNEXPECTED || reply->outcome == GN_REPLY_ERROR);
 }
 
-/* Send a copy of @drawn, which the callback of @x frees. */
-void gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
-		      gn_time deadline);
+/* Send a copy of @drawn, which the callback of @x frees. Return: its start. */
+gn_time gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
+			 gn_time deadline);
 
 /* Report the read @op, and correct the outcome of its @reply. Return: whether @ret has its values. */
 bool gn_workload_finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,

@@ -76,9 +76,7 @@ uint32_t gn_client_target(const struct gn_client *c, uint32_t failovers)
 
 static bool has(const struct gn_client *c, const struct gn_target_set *set, uint32_t position)
 {
-	const uint32_t i = c->order[position % c->plan->n_targets];
-
-	return set->bits[i / 8] >> i % 8 & 1;
+	return gn_target_set_has(set, c->order[position % c->plan->n_targets]);
 }
 
 /* Move to the first target in @set from the position @first on, if there is one. The number of failovers only

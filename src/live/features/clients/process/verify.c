@@ -11,6 +11,7 @@
  * size does not.
  *
  * A read that fails and a pass that proves nothing move the client to the next target, and are repeated.
+ * With an audit, every target is then read on its own.
  */
 #include <stdarg.h>
 #include <string.h>
@@ -33,7 +34,11 @@ enum {
 struct gn_read_back {
 	struct gn_client *c;
 	const struct gn_verify_plan *plan;
-	struct gn_exchanger *reader, *writer;
+	struct gn_exchanger *reader, *writer, *surveyor;
+	struct survey {
+		size_t missing;
+		bool has_answered, is_silent;
+	} survey; /* of one target */
 	struct gn_timer pause, silence;
 	gn_dur hedge_delay; /* of silence, after which a read is also sent to the next target */
 	gn_time give_up;    /* from then on, no read starts */
@@ -49,7 +54,7 @@ struct gn_read_back {
 	uint32_t n_open;
 	uint64_t listing_from; /* the targets that are being asked for the listing; see target_bit() */
 	uint32_t write_attempts, control_errors;
-	bool control_written, control_failed, over;
+	bool control_written, control_failed, over, is_proven;
 	bool is_confirming;  /* this pass only shows whether reading the listing has removed the controls */
 	bool failed_locally; /* the latest read says nothing about the service */
 	size_t listed, listed_first; /* values of all clients in the latest listing, and in the first */
@@ -231,16 +236,22 @@ static void stop_reading(struct gn_read_back *b)
 	gn_timer_set(&b->c->loop, &b->silence, GN_NEVER);
 }
 
-/* Report the values that were not found as lost if @is_proven, and otherwise as unverified. */
 static void conclude(struct gn_read_back *b, bool is_proven)
 {
+	b->over = true;
+	b->is_proven = is_proven;
+	stop_reading(b);
+}
+
+/* Report the values that were not found as lost if that is proven, and otherwise as unverified. */
+static void report_verdict(struct gn_read_back *b)
+{
 	struct gn_client *c = b->c;
-	struct gn_client_record verdict = { .type = GN_CLIENT_VERDICT };
+	struct gn_client_record verdict = { .type = GN_CLIENT_VERDICT,
+					    .acknowledged = (uint32_t)b->n_acknowledged };
 	const size_t n = b->n_acknowledged, missing = n - count_found(b, 0, n);
 
-	b->over = true;
-	stop_reading(b);
-	for (size_t i = 0; is_proven && i < n; i++) {
+	for (size_t i = 0; b->is_proven && i < n; i++) {
 		const struct gn_acknowledgment *w = &c->writes[i];
 		const struct gn_client_record lost = { .type = GN_CLIENT_LOST,
 						       .number = w->number,
@@ -251,7 +262,7 @@ static void conclude(struct gn_read_back *b, bool is_proven)
 		if (!w->found)
 			gn_client_report(c, &lost);
 	}
-	if (!is_proven) {
+	if (!b->is_proven) {
 		verdict.number =
 			(uint32_t)(missing ? missing : n); /* without the control, "found" means nothing */
 		strcpy(verdict.text, b->reason);
@@ -485,24 +496,102 @@ static void on_read(void *context, uint64_t tag, const struct gn_exchange_result
 		gn_timer_set(&c->loop, &b->pause, gn_now() + RETRY_DELAY);
 }
 
-void gn_read_back_begin(struct gn_read_back *b)
+/* ---- every target ---- */
+
+static void on_surveyed(void *context, uint64_t index, const struct gn_exchange_result *reply)
+{
+	struct gn_read_back *b = context;
+
+	b->survey.is_silent |= reply->outcome == GN_REPLY_TIMEOUT;
+	if (!judge(b, (uint32_t)index, reply))
+		return;
+	b->survey.has_answered = true;
+	b->survey.missing += b->plan->per_value ? !b->c->writes[index].found
+						: b->n_acknowledged - count_found(b, 0, b->n_acknowledged);
+}
+
+/* Ask @target once for the values that have not been found. */
+static struct survey survey_target(struct gn_read_back *b, uint32_t target)
+{
+	const size_t reads = b->plan->per_value ? b->n_acknowledged : 1;
+	struct gn_request_variables v;
+	struct gn_client *c = b->c;
+	size_t i = 0;
+
+	b->survey = (struct survey){ 0 };
+	do {
+		for (; i < reads && !b->survey.is_silent &&
+		       gn_exchanger_in_flight(b->surveyor) < gn_exchange_limits(b->plan->exchange.kind).reads;
+		     i++) {
+			gn_client_variables_for(c, c->writes[i].number, target, &v);
+			if (!b->plan->per_value || !c->writes[i].found)
+				gn_exchange_start(b->surveyor, v.all, gn_now() + b->plan->timeout, i);
+		}
+	} while (gn_exchanger_in_flight(b->surveyor) && gn_client_wait(c, GN_NEVER));
+	return b->survey;
+}
+
+/* Report how many values each target still lacks at the timeout. The client did not choose where the audit
+ * wrote, so such a value is lost only if no target has it. */
+static void survey_targets(struct gn_read_back *b)
+{
+	struct gn_client *c = b->c;
+	const size_t n = b->n_acknowledged, lost = n - count_found(b, 0, n);
+	GN_CLEANUP(gn_free_p) struct gn_acknowledgment *result = gn_memdup(c->writes, n * sizeof(*result));
+	const gn_time deadline = gn_now() + b->plan->timeout;
+
+	for (uint32_t k = 0; k < c->plan->n_targets; k++) {
+		const uint32_t position = c->order[(c->failovers + k) % c->plan->n_targets],
+			       target = c->plan->targets[position];
+
+		if (k && gn_audit_is_silent(c->audit, position))
+			continue;
+		for (size_t i = 0; i < n; i++)
+			c->writes[i].found = false;
+		struct survey s = survey_target(b, target);
+
+		if (!k && !count_found(b, 0, n) &&
+		    lost < n) /* the first pass has removed what it read there */
+			break;
+		while (s.missing > lost && gn_now() < deadline && gn_client_goes_on(c)) {
+			gn_client_report_wait(c, deadline, "%s lacks %zu of the acknowledged values",
+					      c->o->topology->nodes[target].name, s.missing);
+			for (const gn_time next = gn_now() + CONFIRM_DELAY / 4; gn_client_wait(c, next);)
+				;
+			s = survey_target(b, target).has_answered ? b->survey : s;
+		}
+		if (s.has_answered)
+			gn_client_report(c, &(struct gn_client_record){ .type = GN_CLIENT_READ_BACK,
+									.number = (uint32_t)s.missing,
+									.target = target });
+		for (size_t i = 0; i < n; i++)
+			result[i].found |=
+				result[i].is_audit && (c->writes[i].found || !gn_client_goes_on(c));
+	}
+	memcpy(c->writes, result, n * sizeof(*result));
+}
+
+void gn_read_back_run(struct gn_read_back *b)
 {
 	struct gn_client *c = b->c;
 
-	b->n_acknowledged = c->n_writes;
-	if (!c->n_writes) {
-		conclude(b, true);
+	if (!gn_client_goes_on(c))
 		return;
+	b->n_acknowledged = c->n_writes;
+	b->over = b->is_proven = !c->n_writes;
+	if (!b->over) {
+		qsort(c->writes, c->n_writes, sizeof(*c->writes), compare_numbers);
+		if (b->plan->per_value)
+			add_control(c, NEVER_WRITTEN);
+		begin_pass(b, 0);
 	}
-	qsort(c->writes, c->n_writes, sizeof(*c->writes), compare_numbers);
-	if (b->plan->per_value)
-		add_control(c, NEVER_WRITTEN);
-	begin_pass(b, 0);
-}
-
-bool gn_read_back_is_over(const struct gn_read_back *b)
-{
-	return b->over;
+	while (!b->over && gn_client_wait(c, GN_NEVER))
+		;
+	if (b->is_proven && c->n_writes && c->audit && c->plan->n_targets > 1 &&
+	    gn_exchange_uses_target(&b->plan->exchange))
+		survey_targets(b);
+	if (b->over)
+		report_verdict(b);
 }
 
 int gn_read_back_open(struct gn_client *c, struct gn_err *err)
@@ -519,8 +608,10 @@ int gn_read_back_open(struct gn_client *c, struct gn_err *err)
 				    .hedge_delay = GN_MIN(GN_MAX(c->plan->timeout, GN_SEC),
 							  c->plan->verify.timeout /
 								  GN_MAX(c->plan->n_targets, 2u)) };
-	const int r = gn_client_exchanger(c, o, &b->reader, err);
+	int r = gn_client_exchanger(c, o, &b->reader, err);
 
+	o.on_done = on_surveyed;
+	r = r ?: gn_client_exchanger(c, o, &b->surveyor, err);
 	o.plan = &c->plan->exchange;
 	o.on_done = on_written;
 	return r < 0 ? r : gn_client_exchanger(c, o, &b->writer, err);

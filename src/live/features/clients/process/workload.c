@@ -23,8 +23,8 @@ static void remember(struct seen *s, const char *value)
 	memcpy(s->latest, value, GN_VALUE_TEXT_SIZE - 1);
 }
 
-void gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
-		      gn_time deadline)
+gn_time gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
+			 gn_time deadline)
 {
 	struct operation *op = gn_memdup(drawn, sizeof(*drawn));
 	struct gn_named_text *v = op->variables.all;
@@ -44,6 +44,15 @@ void gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struc
 	*v = (struct gn_named_text){ "OLD", op->old };
 	op->started = gn_now();
 	gn_exchange_start(x, op->variables.all, deadline, (uintptr_t)op);
+	return op->started;
+}
+
+gn_time gn_workload_probe(struct gn_workload *w, struct gn_exchanger *x, enum gn_op_function function,
+			  uint32_t target, uint32_t index, gn_time deadline)
+{
+	const struct operation op = { function, w->audited.key, target, index, .is_audit = true };
+
+	return gn_workload_send(w, x, &op, deadline);
 }
 
 /* Races show on keys that are written often. A lost write shows only on a key that is read before its next
@@ -97,7 +106,11 @@ static void report(struct gn_workload *w, const struct operation *op, gn_time en
 		   enum gn_operation_outcome outcome, const char *value, size_t n)
 {
 	struct gn_client_record r = { .type = GN_CLIENT_TEXT };
+	const gn_time started = gn_client_time(w->c, op->started);
 
+	/* Before time zero, only what may have changed the data belongs to the history. */
+	if (!w->c->start && (op->function == GN_OP_READ || outcome == GN_OPERATION_FAILED))
+		return;
 	for (; n >= sizeof(r.text); n -= sizeof(r.text) - 1, value += sizeof(r.text) - 1) {
 		memcpy(r.text, value, sizeof(r.text) - 1);
 		gn_client_report(w->c, &r);
@@ -106,8 +119,8 @@ static void report(struct gn_workload *w, const struct operation *op, gn_time en
 				       .outcome = (uint8_t)outcome,
 				       .number = op->key,
 				       .target = op->target,
-				       .latency = ended - op->started,
-				       .operation = { op->started - w->c->start, w->final.round,
+				       .latency = gn_client_time(w->c, ended) - started,
+				       .operation = { started, w->final.round,
 						      .function = (uint8_t)op->function } };
 	strcpy(r.operation.expected, op->old);
 	if (n)
@@ -137,6 +150,14 @@ static void report_doubt(struct gn_workload *w, const char *why, const char *rep
 	w->has_doubted = true;
 }
 
+static void note_currency(struct gn_workload *w, const struct operation *op, const struct gn_reading *reading)
+{
+	const char *latest = w->seen[op->key].latest;
+	const bool is_current = !*latest || gn_reading_contains(reading, gn_value_id(latest, strlen(latest)));
+
+	w->audited.current_reads = is_current ? w->audited.current_reads + 1 : 0;
+}
+
 bool gn_workload_finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,
 			     struct gn_exchange_result *reply, struct gn_reading *ret)
 {
@@ -149,7 +170,7 @@ bool gn_workload_finish_read(struct gn_workload *w, const struct operation *op, 
 		*reply = (struct gn_exchange_result){ .reply = "" };
 	if (!reply->outcome && !reply->truncated)
 		result = gn_reading_parse(&o, reply->reply, reply->n, ret, &why);
-	if (result == GN_READING_DOUBTFUL && (!reply->outcome || reply->truncated))
+	if (result == GN_READING_DOUBTFUL && !op->is_audit && (!reply->outcome || reply->truncated))
 		report_doubt(w, why, reply->reply);
 	if (result != GN_READING_VALID && !reply->outcome)
 		set_unexpected(reply, "%.*s: %s", (int)strcspn(why, ";"), why, reply->reply);
@@ -158,7 +179,10 @@ bool gn_workload_finish_read(struct gn_workload *w, const struct operation *op, 
 		return false;
 	}
 	w->is_proven |= ret->n_ids > 0;
-	if (!o.is_set && ret->n_ids) /* no other text may become $OLD, because it would enter a command */
+	if (op->is_audit)
+		note_currency(w, op, ret);
+	else if (!o.is_set &&
+		 ret->n_ids) /* no other text may become $OLD, because it would enter a command */
 		remember(&w->seen[op->key], ret->text.text);
 	report(w, op, ended, GN_OPERATION_OK, ret->text.text, ret->text.n);
 	return true;
@@ -215,7 +239,8 @@ static enum gn_operation_outcome classify(const struct gn_workload *w, const str
 		*reply = (struct gn_exchange_result){ .reply = "", .rejected = true };
 		return GN_OPERATION_REJECTED;
 	}
-	return reply->outcome ? GN_OPERATION_UNKNOWN : GN_OPERATION_OK;
+	return gn_reply_examine(w->c, op->function, op->is_audit, reply) ? GN_OPERATION_OK
+									 : GN_OPERATION_UNKNOWN;
 }
 
 static void on_done(void *context, uint64_t tag, const struct gn_exchange_result *result)
@@ -230,17 +255,24 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 		gn_workload_finish_read(w, op, now, &reply, &reading);
 		note_answer(w, op->target, &reply);
 	} else {
-		const enum gn_operation_outcome outcome = classify(w, op, &reply);
+		enum gn_operation_outcome outcome = classify(w, op, &reply);
 
+		if (outcome == GN_OPERATION_OK && !w->c->start)
+			outcome = GN_OPERATION_UNKNOWN;
 		if (outcome == GN_OPERATION_OK && op->function == GN_OP_ADD)
 			*GN_APPEND(w->adds, w->n_adds, w->cap_adds) =
 				gn_value_id(op->variables.value, strlen(op->variables.value));
 		else if (outcome == GN_OPERATION_OK)
 			remember(&w->seen[op->key], op->variables.value);
+		if (outcome == GN_OPERATION_OK && w->audited.current_reads >= w->c->plan->n_targets)
+			w->audited = (typeof(w->audited)){ .key = op->key };
 		report(w, op, now, outcome, op->variables.value, strlen(op->variables.value));
 	}
 	reply.connect = result->connect;
-	gn_client_complete(w->c, op->request, op->target, op->function, &reply, now);
+	if (op->is_audit)
+		gn_audit_complete(w->c->audit, (uint32_t)op->request, &reply);
+	else
+		gn_client_complete(w->c, op->request, op->target, op->function, &reply, now);
 }
 
 /* ---- setup ---- */
@@ -252,18 +284,23 @@ void gn_workload_cancel(struct gn_workload *w)
 			gn_exchanger_cancel(w->exchangers[f]);
 }
 
+struct gn_exchanger_options gn_workload_exchanger_options(struct gn_workload *w)
+{
+	const size_t reply_max = w->plan->model->accumulates ? SET_REPLY_MAX : GN_REPLY_MAX;
+
+	return (struct gn_exchanger_options){ .reply_max = reply_max, .on_done = on_done, .context = w };
+}
+
 int gn_workload_open(struct gn_client *c, struct gn_err *err)
 {
 	const struct gn_workload_plan *plan = &c->plan->workload;
 	struct gn_workload *w = c->workload = gn_alloc(1, sizeof(*w));
-	struct gn_exchanger_options o = { .reply_max =
-						  plan->model->accumulates ? SET_REPLY_MAX : GN_REPLY_MAX,
-					  .on_done = on_done,
-					  .context = w };
 	int r = 0;
 
 	*w = (struct gn_workload){ .c = c, .plan = plan, .seen = gn_alloc(plan->keys, sizeof(*w->seen)) };
 	w->answers = gn_alloc(plan->n_replicas, sizeof(*w->answers));
+	struct gn_exchanger_options o = gn_workload_exchanger_options(w);
+
 	for (uint32_t f = 0; r == 0 && f < GN_WORKLOAD_FUNCTIONS; f++) {
 		o.plan = &plan->operations[f].exchange;
 		w->total_weight += plan->operations[f].weight;
