@@ -30,7 +30,7 @@ static int judge_file(struct gn_history_file *file, const char *initial, char **
 	struct gn_string summary;
 	FILE *f = gn_string_begin(&summary);
 	const size_t all = strlen(initial ?: ""),
-		     n = all && file->has_numbers ? gn_decimal_length(initial, all) : all;
+		     n = initial && file->has_numbers ? gn_decimal_length(initial, all) : all;
 
 	if (initial && gn_history_intern(first, initial, n, &first->initial))
 		gn_out_of_memory();
