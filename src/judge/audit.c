@@ -48,8 +48,7 @@ struct span {
 struct deviation {
 	struct span unexplained, lockout;
 	bool is_intermittent;
-	bool is_lasting; /* it outlasted the run and the wait for its end, and no fault in force explains it
-			  */
+	bool is_lasting; /* it never ended, and no fault in force explains that */
 	bool was_seen;	 /* the client itself failed at that target, and no fault explains that */
 };
 
@@ -239,6 +238,13 @@ static bool waits_its_turn(const struct audit *a, const struct probe *p)
 	return p->has_timed_out && !a->takes_two_connections;
 }
 
+/* A server that has never had room for a probe may only be at its limit of connections. */
+static bool is_locked_out(const struct audit *a, const struct target *t, const struct probe *p)
+{
+	return a->takes_two_connections && serves_client(a->o->c, t, p) &&
+	       !count_better(a, t, GN_REFUSES, p->sent);
+}
+
 /* Describe the series of probes from @first to @last. Once a fault explains a probe, it also explains the
  * rest, provided that the target recovers. So does a failure that the client has seen itself. */
 static struct deviation describe(const struct audit *a, const struct target *t, const struct probe *first,
@@ -270,8 +276,7 @@ static struct deviation describe(const struct audit *a, const struct target *t, 
 				 was_hit(f, t->node, p[-1].sent, p->ended);
 		if (!is_recovering)
 			extend(&d.unexplained, p);
-		if ((p->has_reply || !is_cut_off) && !d.was_seen && serves_client(c, t, p) &&
-		    !count_better(a, t, GN_REFUSES, p->sent))
+		if ((p->has_reply || !is_cut_off) && !d.was_seen && is_locked_out(a, t, p))
 			extend(&lockout, p);
 		else
 			lockout.first = NULL;
@@ -279,8 +284,8 @@ static struct deviation describe(const struct audit *a, const struct target *t, 
 		d.is_lasting = p > first && p == &t->probes[t->n - 1] && (p->is_final || may_end_now) &&
 			       !is_expected;
 	}
-	d.is_lasting &=
-		!(d.was_seen && gn_has_failed(&c->requests[c->n - 1])); /* that is an ordinary outage */
+	if (d.was_seen && gn_has_failed(&c->requests[c->n - 1])) /* that is an ordinary outage */
+		d.is_lasting = false;
 	return d;
 }
 
@@ -401,9 +406,28 @@ static void doubt_replicas(sqlite3 *db, const struct gn_check *c, struct gn_evid
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_ROW(gn_text(c->subject)))
 		if (sqlite3_column_double(q, 1) > c->bound)
 			gn_note(&e->doubt,
-				"%s lacks %d acknowledged values of the client %s, so it may have diverged; raise \"timeout\" in verify if it only"
-				" lags, or set \"audit: false\" if the targets are not replicas",
+				"%s lacks %d acknowledged values of the client %s, so it may have diverged;"
+				" raise \"timeout\" in verify if it only lags,"
+				" or set \"audit: false\" if the targets are not replicas",
 				gn_db_string(q, 0), sqlite3_column_int(q, 1), gn_db_string(q, 2));
+}
+
+/* A command can hide its failure, as in a pipeline, or may not use its target at all. */
+static void doubt_commands(sqlite3 *db, const struct gn_check *c, struct gn_evidence *e)
+{
+	static const char sql[] =
+		"SELECT name, title FROM client AS c CROSS JOIN request AS r ON client = c.id"
+		" JOIN fault_node AS n ON n.node = target JOIN fault AS f ON f.id = n.fault"
+		" WHERE kind = 'command' AND " GN_NAMED
+		" AND what IN ('kill', 'power-off', 'pause') AND r.t_ns > f.t_ns"
+		" AND r.t_ns + latency_ns < ifnull(until_ns, 9e18)"
+		" GROUP BY c.id, f.id HAVING min(outcome = 'ok') AND count(*) > 2";
+
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_ROW(gn_text(c->subject)))
+		gn_note(&e->doubt,
+			"the command of the client %s succeeded although \"%s\" had stopped its target;"
+			" add the key \"expect\", or remove \"target\" if the command chooses its server",
+			gn_db_string(q, 0), gn_db_string(q, 1));
 }
 
 /* Most audits find nothing, and the requests of a large run take long to read. */
@@ -420,9 +444,11 @@ int gn_examine_audit(const struct gn_topology *t, const struct gn_check *c, sqli
 
 	if (gn_check_limits(c, GN_METRIC_LOST_WRITES))
 		doubt_replicas(db, c, e);
-	if (!gn_check_concerns_requests(c) || (!c->percentile && !has_failed_probe(db)))
+	if (!gn_check_concerns_requests(c))
 		return 0;
-	return gn_observe(&o, INT64_MAX, examine_targets, err);
+	if (gn_clients_use(t, GN_EXCHANGE_COMMAND))
+		doubt_commands(db, c, e);
+	return c->percentile || has_failed_probe(db) ? gn_observe(&o, INT64_MAX, examine_targets, err) : 0;
 }
 
 int gn_record_failed_audits(sqlite3 *db, const struct gn_topology *t, struct gn_err *err)

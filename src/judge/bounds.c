@@ -13,6 +13,7 @@
 
 enum {
 	FEW_REQUESTS = 10, /* a percentile or a rate of fewer requests says nothing about a service */
+	SERIES_MIN = 4,	   /* fewer series of failures show no pattern */
 	WAIT_DIVISOR = 5,  /* a wait for this part of the limit on the downtime may be an outage */
 };
 
@@ -170,23 +171,39 @@ static struct failures count_scattered(const struct gn_observation *o, int64_t f
 	return f;
 }
 
-/* Errors between successes are no outage of the service, but may be one of some of its keys. Unlike a lossy
- * link, a fault that takes a node away has no reason to hit requests at random. */
-static void doubt_dead_shard(const struct gn_observation *o, const struct gn_recorded_fault *x,
-			     struct failures calm)
+/* Errors between successes are no outage of the service, but may be one of some of its keys. */
+static void doubt_shard(const struct gn_observation *o, struct failures f)
 {
-	enum { SERIES_MIN = 4 };
-
-	if (!gn_verb_is_on_nodes(x->what) && !gn_fault_is_separating(&o->faults, x))
-		return;
-	const struct failures f = count_scattered(o, x->begin, x->end);
-
-	if (f.series >= SERIES_MIN && f.series * calm.requests >= 3 * calm.series * f.requests &&
-	    !limits_errors(o->bounds->topology, o->c->name))
+	if (f.series >= SERIES_MIN && !limits_errors(o->bounds->topology, o->c->name))
 		widen(o->bounds, (double)(f.last - f.first),
-		      "some requests of the client %s kept failing for %.3f s during \"%s\", as with a dead shard;"
+		      "some requests of the client %s kept failing from %.3f s to %.3f s, as with a dead shard;"
 		      " if that is acceptable, add the check \"max_error_rate\"",
-		      o->c->name, gn_in_seconds(f.last - f.first), x->title);
+		      o->c->name, gn_in_seconds(f.first), gn_in_seconds(f.last));
+}
+
+/* Steady errors hit requests at random. Those of a dead shard begin with a fault that takes a node away, or
+ * after a period in which steady ones would have shown. */
+static void doubt_scattered_errors(const struct gn_observation *o)
+{
+	const struct gn_recorded_faults *faults = &o->faults;
+	const struct failures calm = count_scattered(o, 0, faults->n ? faults->all->begin : 0);
+	const struct failures all = count_scattered(o, 0, INT64_MAX);
+
+	if (all.series < SERIES_MIN)
+		return;
+	for (const struct gn_recorded_fault *x = faults->all; x < faults->all + faults->n; x++) {
+		const struct failures f = count_scattered(o, x->begin, x->end);
+
+		if ((gn_verb_is_on_nodes(x->what) || gn_fault_is_separating(faults, x)) &&
+		    f.series * calm.requests >= 3 * calm.series * f.requests)
+			doubt_shard(o, f);
+	}
+	const int64_t spacing = (all.last - all.first) / (all.series - 1);
+
+	/* Series that are further apart look like short outages of the whole service. */
+	if (spacing < FEW_REQUESTS * o->c->interval &&
+	    all.first - o->c->requests->sent > 2 * SERIES_MIN * spacing)
+		doubt_shard(o, all);
 }
 
 /* An outage can fill any period that contains no whole successful request. */
@@ -195,13 +212,11 @@ static void bound_longest(const struct gn_observation *o)
 	const struct gn_past_client *c = o->c;
 	const int64_t start = c->reported ? 0 : c->requests[0].sent;
 	struct period longest = { start, start + c->interval };
-	const struct failures calm = count_scattered(o, 0, o->faults.n ? o->faults.all->begin : 0);
 
 	doubt_absence(o);
-	for (size_t i = 0; i < o->faults.n; i++) {
+	doubt_scattered_errors(o);
+	for (size_t i = 0; i < o->faults.n; i++)
 		doubt_handshakes(o, &o->faults.all[i]);
-		doubt_dead_shard(o, &o->faults.all[i], calm);
-	}
 	for (enum gn_access access = 0; access < GN_ACCESSES; access++) {
 		const struct gn_past_request *last = gn_last_request_of(c, access);
 

@@ -92,6 +92,7 @@ static const struct kind {
 	[GN_GAP_PRESUMED_ERROR] = { "presumed error", NULL, add_expect, .causes = GN_SCOPE_PROGRESS },
 	[GN_GAP_UNUSUAL_REPLY] = { "unusual reply", NULL, add_expect, .hides = GN_SCOPE_RECORDS },
 	[GN_GAP_BARE_HANDSHAKE] = { "bare handshake", NULL, "add the key \"send\" to \"tcp\"", .hides = GN_SCOPE_PROGRESS },
+	[GN_GAP_RATE_LIMIT] = { "rate limit", NULL, "give the client \"audit: false\"", .causes = GN_SCOPE_TIMING },
 };
 /* clang-format on */
 

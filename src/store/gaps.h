@@ -57,6 +57,7 @@ enum gn_gap_kind {
 	GN_GAP_PRESUMED_ERROR,
 	GN_GAP_UNUSUAL_REPLY,
 	GN_GAP_BARE_HANDSHAKE,
+	GN_GAP_RATE_LIMIT,
 	GN_GAP_UNKNOWN /* in the result of another version */
 };
 

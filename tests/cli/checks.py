@@ -297,6 +297,7 @@ CASES = {
         (PASSED, "", views((-1, "none"), (2.5, "a"), (4, "none"))),
         (PASSED, "", dict(states=LEARNER)),
         (FAILED, "is 0 instead of 1", dict(states=LEARNER + DEAD[3:], **KILL)),
+        (PASSED, "", dict(states=ROLES + [(N3, 3, "sync_standby")])),
         (FAILED, '"learner" at n3', dict(states=ROLES + [(N3, 3, "learner")])),
         (UNJUDGED, "ended during kill", dict(states=DEAD, sql=UNFINISHED % 1, **KILL)),
         (PASSED, "", dict(states=DEPOSED)),

@@ -14,7 +14,10 @@ copies = socket.socket(type=socket.SOCK_DGRAM)
 copies.bind(("", 7000))
 def mode():
     return open("/var/lib/mode").read().strip() if os.path.exists("/var/lib/mode") else os.environ["MODE"]
-def answer(verb, key="", value=""):
+def answer(verb, key="", value="", *headers):
+    if mode() == "quota":
+        data[len(data)] = ""
+        return f"HTTP/1.1 {429 if len(data) > 50 else 200} -\nContent-Length: 0\n"
     if verb == "list":
         return "=" + " ".join(data)
     if verb in ("get", "take"):
@@ -26,6 +29,8 @@ def answer(verb, key="", value=""):
             if shard.connect_ex(("b", 7000)):
                 return "no"
     if mode() == "balanced" and s is not connections[0] and int(key[-1]) % 2:
+        return "no"
+    if mode() == "full" and s is not connections[0]:
         return "no"
     time.sleep(0.3 if mode() == "slow" else 0)
     data[key] = value
@@ -107,6 +112,11 @@ try "with a healthy one" passed "$connect" '{at: 2s, pause: a, for: 0.3s}'
 try "a dead shard" unjudged "target: a, $put" '{at: 2s, kill: b}' --set nodes.a.environment.MODE=shard
 checks+=', {max_error_rate: 50%}' try "whose errors have their own limit" "passed passed" "target: a, $put" \
 	'{at: 2s, kill: b}' --set nodes.a.environment.MODE=shard
+try "a shard that dies without a fault" unjudged "target: a, $put" "$(turn 3s a shard)" --set 'nodes.b.command=sleep 99'
+try "steady errors" passed "target: a, $put" "" --set nodes.a.environment.MODE=shard --set 'nodes.b.command=sleep 99'
+try "a command that hides its failure" unjudged 'target: a, rate: 2, command: "true $TARGET"' '{at: 2s, kill: a}'
+try "a server at its limit of connections" unjudged "target: a, $put" "" --set nodes.a.environment.MODE=full
+try "a rate limit" unjudged 'target: a, http: "http://$TARGET:7000"' "" --set nodes.a.environment.MODE=quota
 while IFS='|' read -r healthy later outcome; do
 	try "the reply $healthy becomes $later" "$outcome" "target: a, $bare" "$(turn 2s a "say $later")" \
 		--set "nodes.a.environment.MODE=say $healthy" </dev/null

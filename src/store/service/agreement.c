@@ -152,7 +152,7 @@ static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 {
 	const struct gn_state_history *h = s->h;
 	const char *value = NULL, *holder = NULL, *silent = NULL;
-	int64_t leaders = 0, nonvoters = 0;
+	int64_t leaders = 0, own_roles = 0;
 	bool is_fallback = false;
 
 	for (size_t i = 0; i < h->n && ret->degree != GN_NODES_DISAGREE; i++) {
@@ -167,8 +167,8 @@ static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 			note(ret, GN_NODES_DISAGREE, "%s is running, but its %s has no value", name, h->name);
 		} else if (c->is_leader) {
 			leaders++;
-		} else if (c->is_nonvoter && h->leaders) {
-			nonvoters++;
+		} else if (c->has_own_role && h->leaders) {
+			own_roles++;
 		} else if (!value) {
 			value = c->value;
 			holder = name;
@@ -183,7 +183,7 @@ static void examine(const struct sweep *s, int64_t t, struct gn_agreement *ret)
 	}
 	if (silent && leaders <= h->leaders)
 		note(ret, GN_NODES_MAY_DISAGREE, "%s has not shown its %s since it started", silent, h->name);
-	else if (!value && !leaders && !nonvoters)
+	else if (!value && !leaders && !own_roles)
 		note(ret, GN_NODES_MAY_DISAGREE, "no node with the state %s is running at the end", h->name);
 	else if (leaders != h->leaders)
 		note(ret, GN_NODES_DISAGREE, "%s: the number of leaders is %" PRId64 " instead of %" PRId64,

@@ -90,7 +90,8 @@ static int read_changes(sqlite3 *db, struct gn_arena *arena, struct gn_state_his
 		c.may_be_leader = c.is_leader || sqlite3_column_int(q, 6);
 		c.value = copy_column(arena, q, 3);
 		node->was_voter |= c.is_leader || gn_is_one_of(c.value ?: "", " follower following ");
-		c.is_nonvoter = !node->was_voter && gn_is_one_of(c.value ?: "", NONVOTERS);
+		c.has_own_role = !node->was_voter && gn_is_one_of(c.value ?: "", NONVOTERS);
+		c.has_own_role |= gn_is_one_of(c.value ?: "", " sync_standby quorum_standby "); /* Patroni */
 		node->had_match |= c.value && !c.is_fallback;
 		*GN_APPEND(node->changes, node->n, node->cap) = c;
 		node->had_value |= c.value != NULL;

@@ -13,7 +13,7 @@ struct gn_state_change {
 	bool may_be_leader; /* also true if a running node did not answer */
 	bool is_starting;   /* the node has not shown the state since it started */
 	bool is_fallback;   /* the value is that of the key `otherwise` */
-	bool is_nonvoter;   /* a learner or the like, which has never had the role of a voter */
+	bool has_own_role;  /* a synchronous standby, or a learner that has never been a voter */
 };
 
 struct gn_state_holder {

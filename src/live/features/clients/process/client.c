@@ -22,6 +22,7 @@
 
 enum {
 	SPARE_FILES = 64,
+	TOO_MANY_REQUESTS = 429,
 	BURST_MAX = 16, /* overdue requests to send before replies are read again */
 };
 
@@ -108,6 +109,9 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum
 
 	c->in_flight--;
 	gn_extra_writes_plan(c, result->outcome ? GN_NEVER : r.latency, now);
+	if (c->audit && result->outcome && result->status == TOO_MANY_REQUESTS)
+		gn_client_report_gap(c, GN_GAP_RATE_LIMIT,
+				     "met a rate limit, which its audit may have used up");
 	c->is_served = !result->outcome;
 	if (c->is_served && c->started_early)
 		gn_client_report_gap(c, GN_GAP_UNREADY_SERVICE,
