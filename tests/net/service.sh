@@ -71,8 +71,10 @@ has "the table of faults" "$(cat said)" \
 timing within "the outage of the pause, s" "$(sql gate/run.db 'SELECT outage_ns / 1e9 FROM impact')" 0.8 1.2
 span=$(sql gate/run.db "SELECT printf('from %.2f s to %.2f s', min(acknowledged_ns) / 1e9, max(acknowledged_ns) / 1e9) FROM lost_write")
 has "lost writes have their times" "$(cat said)" "^  $(grep -c forgot gate/nodes/s/output) of put, acknowledged by s $span$"
-timing within "the first lost write, s" "$(sql gate/run.db 'SELECT min(acknowledged_ns) / 1e9 FROM lost_write')" 0.2 0.3
-timing within "the last lost write, s" "$(sql gate/run.db 'SELECT max(acknowledged_ns) / 1e9 FROM lost_write')" 0.7 0.9
+# The server counts from its first request, which the audit sends before time zero.
+lost() { sql gate/run.db "SELECT ($1(acknowledged_ns) - (SELECT min(t_ns) FROM audit)) / 1e9 FROM lost_write"; }
+timing within "the first lost write, s" "$(lost min)" 0.2 0.3
+timing within "the last lost write, s" "$(lost max)" 0.7 0.9
 
 cat >down.yaml <<'Y'
 include: base.yaml
