@@ -48,6 +48,7 @@ PAGES = {
     "nodes.start": "programs.5",
     "nodes.state": "programs.5 clients.5",
     "retest": "hunt.7",
+    "operations": "schedule.5",
     "schedule": "schedule.5 links.5",
 }
 

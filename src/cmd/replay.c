@@ -65,7 +65,7 @@ static int parse_moment(const char *option, const char *text, const struct gn_or
 static bool has_faults(const struct gn_topology *t, uint64_t entry)
 {
 	for (uint32_t i = 0; entry && i < t->n_actions; i++)
-		if (t->actions[i].entry == entry)
+		if (t->actions[i].entry == entry && t->actions[i].what != GN_ACTION_LOAD)
 			return true;
 	return false;
 }

@@ -778,6 +778,10 @@ static const struct gn_key action_keys[] = {
 	{ "lose", "with power-off, which unsynced changes of files are lost; writes: all data; sectors: a random part of "
 	  "it; metadata: also creations, renames and deletions", GN_TYPE_CHOICE, FIELD(gn_raw_action, lose),
 	  .choices = data_losses, .default_note = "writes on a real disk, and otherwise nothing", .support = &live_only },
+	{ "client", "with load, the names of the clients", GN_TYPE_VALUES, FIELD(gn_raw_action, client),
+	  .default_note = "all but those with api", .support = &live_only },
+	{ "value_size", "with load, the length of $PADDING in the requests", GN_TYPE_SIZE, FIELD(gn_raw_action, value_size),
+	  .min = 4, .max = 60 * 1024, .value = "4", .support = &live_only },
 	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = GN_RUN_MAX,
 	  .default_note = "the end of the run" },
 	{ "seed", "random seed for the nodes and times that churn selects", GN_TYPE_UINT, FIELD(gn_raw_action, seed),
@@ -792,6 +796,20 @@ static const struct gn_key action_keys[] = {
 };
 const struct gn_schema gn_action_schema =
 	GN_SCHEMA("a schedule entry", action_keys, gn_raw_action, "{at: 3s, kill: h1}");
+
+static const struct gn_key operation_keys[] = {
+	{ "name", "name of the operation in the schedule", GN_TYPE_NAME, FIELD(gn_raw_user_operation, name), .required = true },
+	{ "node", "the nodes in which the operation can be performed", GN_TYPE_REFERENCES, FIELD(gn_raw_user_operation, node),
+	  .required = true },
+	{ "run", "the command that performs the operation", GN_TYPE_COMMAND, FIELD(gn_raw_user_operation, run),
+	  .required = true, .synonyms = "command do" },
+	{ "undo", "the command that reverses the operation; it is repeated until it succeeds", GN_TYPE_COMMAND,
+	  FIELD(gn_raw_user_operation, undo), .default_note = "nothing is undone" },
+	{ "timeout", "kill either command after this time", GN_TYPE_DURATION, FIELD(gn_raw_user_operation, timeout),
+	  .min = GN_MSEC, .max = GN_RUN_MAX, .value = "10s" },
+};
+static const struct gn_schema operation_schema =
+	GN_SCHEMA("an operation", operation_keys, gn_raw_user_operation, "{name: reload, node: web, run: nginx -s reload}");
 
 static const struct gn_key capture_keys[] = {
 	{ "nodes", "capture on all links of these nodes, in addition to those listed in links", GN_TYPE_REFERENCES,
@@ -876,6 +894,8 @@ static const struct gn_key topology_keys[] = {
 	  .max = 4095, .default_note = "the directory of the topology file", .support = &needs_commands },
 	{ "schedule", "faults and commands to apply to the network and its nodes during the run", GN_TYPE_MAPS,
 	  FIELD(gn_raw_topology, schedule), .inner = &gn_action_schema, .synonyms = "faults actions failures" },
+	{ "operations", "your own commands, such as a change of membership, which schedules and hunts use as faults",
+	  GN_TYPE_MAPS, FIELD(gn_raw_topology, operations), .inner = &operation_schema, .support = &live_command },
 	{ "clients", "clients that send requests to the nodes' programs at a fixed rate, and record each result",
 	  GN_TYPE_MAPS, FIELD(gn_raw_topology, clients), .inner = &gn_client_schema, .synonyms = "probes load workload",
 	  .support = &live_clients },

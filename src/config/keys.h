@@ -286,6 +286,7 @@ struct gn_raw_action {
 	struct gn_field drift, sync_delay, write_rate; /* options of the actions `clock` and `disk` */
 	struct gn_field read_delay, probability, path, offset, bytes, lose;
 	struct gn_field wipe, peer, port;
+	struct gn_field client, value_size; /* options of the action `load` */
 	struct gn_field profile; /* expanded before validation, except in an interactively injected fault */
 };
 
@@ -294,12 +295,17 @@ struct gn_raw_capture {
 	struct gn_field nodes, links, filter, packets, bytes;
 };
 
+struct gn_raw_user_operation {
+	struct gn_raw raw;
+	struct gn_field name, node, run, undo, timeout;
+};
+
 struct gn_raw_topology {
 	struct gn_raw raw;
 	struct gn_field start_date, real_time_limit;
 	struct gn_field resource_interval, port_names, ports_from;
 	struct gn_field folder; /* working directory of scheduled commands */
-	struct gn_field clients, compose, regions, hunt, retest;
+	struct gn_field clients, compose, regions, hunt, retest, operations;
 	struct gn_field networks;
 	struct gn_field lan, routing, strict, tuned, checks;
 	struct gn_field name, seed, duration, until, log, capture, include, nodes, links, generate, routes,

@@ -643,7 +643,7 @@ static bool decode_map(struct walk *w, const struct gn_key *k, const struct gn_y
 	return wrong_type(w, k, y);
 }
 
-#define HEX_VARIABLES "VALUE KEY OLD TARGET TARGET_IP NAME IP INDEX"
+#define HEX_VARIABLES "VALUE KEY OLD TARGET TARGET_IP NAME IP INDEX PADDING"
 
 /* Decode a struct gn_raw_bytes, and derive the text of the key @k from it. */
 static bool decode_bytes(struct walk *w, const struct gn_key *k, const struct gn_yaml *y, struct gn_field *f)

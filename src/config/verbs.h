@@ -178,6 +178,16 @@
 	     ("wait this long before the next schedule entry", GN_TYPE_DURATION, .max = GN_RUN_MAX, \
 	      .synonyms = "wait"), \
 	     .targets = GN_ACTS_ON_NOTHING) \
+	VERB(LOAD, "load", \
+	     ("let the clients send at this percentage of their rates; 0% is a pause", GN_TYPE_PERCENT, \
+	      .max = 100000000, .support = &live_only), \
+	     .targets = GN_ACTS_ON_NODES, .kind = GN_FAULT_LOAD, .inverse = GN_ACTION_LOAD, \
+	     .accepts = "for every repeat client value_size", .needs = "at") \
+	VERB(OPERATION, "operation", \
+	     ("perform this one of the topology's operations in the node", GN_TYPE_NAME, \
+	      .support = &live_only), \
+	     .targets = GN_ACTS_ON_NODES, .kind = GN_FAULT_OPERATION, .inverse = GN_ACTION_OPERATION, \
+	     .is_stamped_before = true, .accepts = "for every repeat", .needs = "node") \
 	END(RESET, "reset", .targets = GN_ACTS_ON_LINKS, .kind = GN_FAULT_SET) \
 	END(UNCUT, "uncut", .targets = GN_ACTS_ON_SETS, .kind = GN_FAULT_CUT, .is_stamped_before = true) \
 	END(CLEAR, "clear", .targets = GN_ACTS_ON_NOTHING, .clears = true, .example = "", \
@@ -289,6 +299,8 @@ enum gn_fault_kind {
 	GN_FAULT_MEMORY,    /* target: node */
 	GN_FAULT_CLOCK,	    /* target: node */
 	GN_FAULT_DISK,	    /* target: node */
+	GN_FAULT_LOAD,	    /* target: the node of a client */
+	GN_FAULT_OPERATION, /* target: node */
 	GN_FAULT_KINDS,
 };
 

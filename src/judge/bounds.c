@@ -63,6 +63,16 @@ static void doubt_absence(const struct gn_observation *o)
 		      gn_remedy_for_stop(o));
 }
 
+/* The requests that a fault would have met during a pause are missing from a rate or a percentile. */
+static void doubt_pauses(const struct gn_observation *o)
+{
+	for (const struct gn_recorded_fault *x = o->faults.all; x < o->faults.all + o->faults.n; x++)
+		if (gn_resumes_at(o->c, GN_BISECT(i, 0, o->c->n, o->c->requests[i].sent < x->begin)))
+			widen(o->bounds, INFINITY,
+			      "the client %s was idle at %s; raise the \"load\" at that time", o->c->name,
+			      x->title);
+}
+
 static int bound_clients(sqlite3 *db, const struct gn_check *c, int64_t wait,
 			 int (*examine)(const struct gn_observation *), struct gn_bounds *b,
 			 struct gn_err *err)
@@ -80,7 +90,8 @@ struct period {
 
 static const char *remedy_for(const struct gn_past_client *c, int64_t unproven)
 {
-	return c->reported ? "its program must report successes more often, from time zero to the end"
+	return c->reported   ? "its program must report successes more often, from time zero to the end"
+	       : c->has_load ? "raise the limit, its rate, or the \"load\" at that time"
 	       : c->needs[GN_READ_ACCESS] && c->needs[GN_WRITE_ACCESS]
 		       ? "raise its rate or the limit, because both a read and a write must succeed"
 	       : 2 * c->interval >= unproven
@@ -206,6 +217,29 @@ static void doubt_scattered_errors(const struct gn_observation *o)
 		doubt_shard(o, all);
 }
 
+/* Return how long the client was idle within @p, which precedes its request @first. As before a client's
+ * start, that time needs no proof, unless a fault, a command, a crash or a failed request falls into the
+ * period. */
+static int64_t calm_idle_time(const struct gn_observation *o, size_t first, struct period p)
+{
+	static const char events[] =
+		"SELECT 1 FROM crash WHERE t_ns BETWEEN ?1 AND ?2"
+		" UNION ALL SELECT 1 FROM command WHERE t_ns <= ?2 AND ifnull(ready_ns, ended_ns) >= ?1";
+	int64_t idle = 0;
+
+	for (size_t i = first; o->c->has_load && i && i < o->c->n && o->c->requests[i].sent < p.until; i++) {
+		if (!gn_is_served(&o->c->requests[i - 1]) || !gn_is_served(&o->c->requests[i]))
+			return 0;
+		idle += GN_MIN(gn_idle_before(o->c, i),
+			       GN_MAX(o->c->requests[i].sent - o->c->requests[i - 1].ended, (int64_t)0));
+	}
+	for (size_t i = 0; idle && i < o->faults.n; i++)
+		if (o->faults.all[i].begin <= p.until && o->faults.all[i].end >= p.from)
+			return 0;
+	return idle && !gn_db_number(o->db, events, GN_ROW(gn_integer(p.from), gn_integer(p.until))) ? idle
+												     : 0;
+}
+
 /* An outage can fill any period that contains no whole successful request. */
 static void bound_longest(const struct gn_observation *o)
 {
@@ -225,8 +259,10 @@ static void bound_longest(const struct gn_observation *o)
 			      gn_access_names[access], c->name, gn_remedy_for_stop(o));
 	}
 	for (size_t i = 0; i <= c->n; i++) {
-		const struct period p = unproven_from(o, i ? c->requests[i - 1].sent : start - 1);
+		struct period p = unproven_from(o, i ? c->requests[i - 1].sent : start - 1);
 
+		if (p.until - p.from > longest.until - longest.from)
+			p.until -= calm_idle_time(o, i, p);
 		if (p.until - p.from > longest.until - longest.from)
 			longest = p;
 	}
@@ -407,6 +443,7 @@ static int examine_errors(const struct gn_observation *o)
 		b->margin = fmax(b->margin, ((double)errors - o->check->bound * all) * (double)c->interval /
 						    (double)series);
 	doubt_silence(o);
+	doubt_pauses(o);
 	doubt_absence(o);
 	widen(b, (double)(errors + unknown) / all,
 	      "%d requests of the client %s have no recorded outcome, and may have failed", (int)unknown,
@@ -437,6 +474,7 @@ static int examine_latency(const struct gn_observation *o)
 	}
 	doubt_absence(o);
 	doubt_silence(o);
+	doubt_pauses(o);
 	if (2 * rejected > c->n)
 		widen(o->bounds, INFINITY, "most requests of the client %s failed, and have no latency",
 		      c->name);

@@ -62,7 +62,9 @@ static uint8_t *progress_of(struct gn_no_effect_log *log, uint32_t entry)
 void gn_no_effect_record(struct gn_no_effect_log *log, struct gn_futile_action a)
 {
 	GN_CLEANUP(gn_free_p) char *key = gn_format("%s: ", a.what);
-	GN_CLEANUP(gn_free_p) char *problem = gn_format("had no effect: %s", a.reason);
+	GN_CLEANUP(gn_free_p)
+	char *problem = gn_format("%shad no effect: %s", a.kind == GN_GAP_FAILED_OPERATION ? "may have " : "",
+				  a.reason);
 	GN_CLEANUP(gn_free_p) char *action = gn_format("%s%s%s", a.what, *a.target ? " " : "", a.target);
 	const char *subject =
 		strstr(a.target, key) ? a.target : action; /* the target may be the whole entry */
@@ -206,7 +208,7 @@ void gn_no_effect_unreached(struct gn_no_effect_log *log, const struct gn_timed_
 {
 	uint8_t *progress = progress_of(log, e->action->entry);
 
-	if (e->manual || !is_requested(e->action) || *progress & UNREACHED)
+	if (e->manual || e->action->load || !is_requested(e->action) || *progress & UNREACHED)
 		return;
 	const bool is_missed = !(*progress & EXECUTED) &&
 			       (e->action->what == GN_ACTION_SET || !gn_verbs[e->action->what].is_idempotent);

@@ -188,9 +188,11 @@ static bool is_needless(const struct office *o, const struct gn_state_change *ch
  * over as a command once it is ready. */
 static bool follows_command(const struct office *o, const struct gn_state_change *change)
 {
-	return gn_db_number(o->db,
-			    "SELECT 1 FROM command WHERE t_ns <= ? AND ifnull(ready_ns, ended_ns) >= ?",
-			    GN_ROW(gn_integer(change->t), gn_integer(change->earliest - MIN_TENURE)));
+	return gn_db_number(
+		o->db,
+		"SELECT 1 FROM command WHERE t_ns <= ?1 AND ifnull(ready_ns, ended_ns) >= ?2 UNION ALL"
+		" SELECT 1 FROM fault WHERE what = 'operation' AND t_ns <= ?1 AND ifnull(until_ns, ?2) >= ?2",
+		GN_ROW(gn_integer(change->t), gn_integer(change->earliest - MIN_TENURE)));
 }
 
 static void add(struct gn_measurement *v, const struct office *o, const struct gn_state_change *change)

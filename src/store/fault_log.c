@@ -290,7 +290,8 @@ static bool is_in_effect(const struct gn_fault_log *log, const struct gn_action 
 		if (f->number == a->fault)
 			return true;
 	return (kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE || kind == GN_FAULT_DOWN ||
-		kind == GN_FAULT_CLOCK || kind == GN_FAULT_DISK) &&
+		kind == GN_FAULT_CLOCK || kind == GN_FAULT_DISK || kind == GN_FAULT_LOAD ||
+		kind == GN_FAULT_OPERATION) &&
 	       gn_active_fault_is_overridden(log->active, kind, place, a->fault);
 }
 
@@ -358,7 +359,7 @@ static void update_rows(struct gn_fault_log *log, const struct gn_executed_actio
 {
 	const struct gn_action *a = e->action;
 	const bool starts = !a->ends && a->entry; /* the limits under `nodes:` are not faults */
-	const bool lasts = starts && is_in_effect(log, a, gn_action_place(a, 0));
+	const bool lasts = starts && (a->operation || is_in_effect(log, a, gn_action_place(a, 0)));
 	const bool instant = starts && (e->disrupts || gn_fault_kind_of(a) == GN_FAULT_NONE);
 	const bool uncovers = a->ends || a->what == GN_ACTION_POWER_ON; /* a kill outlasts a power loss */
 

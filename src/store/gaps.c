@@ -17,6 +17,7 @@ static const struct kind {
 	[GN_GAP_MISSED_FAULT] = { "missed fault", NULL, "correct that entry, or raise the duration", .hides = GN_SCOPE_ALL },
 	[GN_GAP_MASKED_FAULT] = { "masked fault", "was overridden at once by a later entry",
 		"swap the two, or give them different times", .hides = GN_SCOPE_ALL },
+	[GN_GAP_FAILED_OPERATION] = { "failed operation", NULL, "see the table \"output\"", .hides = GN_SCOPE_ALL },
 	[GN_GAP_IDLE_DISK_FAULT] = { "idle disk fault", NULL, "check its node and path, or let it last longer", .hides = GN_SCOPE_ALL },
 	[GN_GAP_IDLE_PORT_FAULT] = { "idle port fault", NULL, "check the port, or let the fault last longer", .hides = GN_SCOPE_ALL },
 	[GN_GAP_IDLE_NETWORK_FAULT] = { .name = "idle network fault", "met no packet", "check its nodes, or let it last longer" },
@@ -93,6 +94,7 @@ static const struct kind {
 	[GN_GAP_UNUSUAL_REPLY] = { "unusual reply", NULL, add_expect, .hides = GN_SCOPE_RECORDS },
 	[GN_GAP_BARE_HANDSHAKE] = { "bare handshake", NULL, "add the key \"send\" to \"tcp\"", .hides = GN_SCOPE_PROGRESS },
 	[GN_GAP_RATE_LIMIT] = { "rate limit", NULL, "give the client \"audit: false\"", .causes = GN_SCOPE_TIMING },
+	[GN_GAP_REDUCED_LOAD] = { .name = "reduced load" },
 };
 /* clang-format on */
 

@@ -129,3 +129,25 @@ static inline bool gn_clients_use(const struct gn_topology *t, enum gn_transport
 			return true;
 	return false;
 }
+
+enum { GN_NORMAL_LOAD = 1000000, GN_NORMAL_PADDING = 4 };
+
+/* What a `load` entry of the schedule asks for. */
+struct gn_load {
+	uint32_t ppm;	     /* of a client's rate */
+	uint32_t padding;    /* the length of $PADDING, a multiple of 4 */
+	gn_time until;	     /* since the start of the run */
+	const bool *applies; /* by entry of `clients:` */
+};
+
+static inline bool gn_client_pads(const struct gn_client_plan *c)
+{
+	for (uint32_t k = 0; k < GN_CLIENT_EXCHANGES; k++)
+		if (gn_exchange_uses(gn_client_exchange(c, k), "PADDING"))
+			return true;
+	return false;
+}
+
+/* Return whether the schedule of @t accepts the action `load`, and its key `value_size`. */
+bool gn_has_variable_load(const struct gn_topology *t);
+bool gn_has_sized_values(const struct gn_topology *t);

@@ -230,6 +230,8 @@ struct gn_action {
 	/* For ROLL, the image, command and variables that change; the other members are zero. @value is the
 	 * time to settle. */
 	const struct gn_program *upgrade;
+	const struct gn_load *load;		   /* for the start of LOAD; see client.h */
+	const struct gn_user_operation *operation; /* for OPERATION; @value is the time until the undo */
 	/* Text for the `action` table of run.db, such as "n1 - lan" and "loss 5%". An action on nodes gets
 	 * one row per node, with the node's name as the target. */
 	const char *target, *detail;
@@ -363,6 +365,8 @@ struct gn_topology {
 	uint32_t n_actions;
 	const struct gn_command_plan *commands;
 	uint32_t n_commands;
+	const struct gn_user_operation *operations; /* see operation.h */
+	uint32_t n_operations;
 	const struct gn_trigger *triggers; /* see trigger.h */
 	uint32_t n_triggers;
 	const struct gn_check *checks; /* see check.h */
@@ -635,6 +639,13 @@ static inline uint16_t gn_ipc_port(const struct gn_topology *t)
 static inline bool gn_gossips(const struct gn_topology *t, uint32_t node)
 {
 	return t->nodes[node].member != GN_NONE && !t->gossip.by_programs;
+}
+
+/* Return the length of t->commands, in which the run and the undo of each operation follow the scheduled
+ * commands. An undo that does not exist has no nodes. */
+static inline uint32_t gn_all_commands(const struct gn_topology *t)
+{
+	return t->n_commands + 2 * t->n_operations;
 }
 
 static inline bool gn_has_programs(const struct gn_topology *t)

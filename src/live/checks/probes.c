@@ -146,6 +146,7 @@ static int send_local(struct batch *b, struct gn_err *err)
 	t.nodes = nodes;
 	t.commands = b->plans;
 	t.n_commands = b->n;
+	t.n_operations = 0;
 	t.default_program = &none;
 	int r = gn_command_runners_new(&t, b->o->network, b->o->dir, NULL, b->o->cancel, &runners, err);
 

@@ -89,7 +89,7 @@ static struct needs needs_of(const struct gn_topology *t)
 		n.programs += program != NULL;
 		n.containers += program && program->container;
 	}
-	for (uint32_t i = 0; i < t->n_commands; i++)
+	for (uint32_t i = 0; i < gn_all_commands(t); i++)
 		n.helpers = GN_MIN(n.helpers + t->commands[i].n_nodes, (uint64_t)n.nodes);
 	n.helpers += gn_any_check_pings(t) ? GN_CONCURRENT_PINGS : 0;
 	n.helpers += gn_client_instances(t);

@@ -38,7 +38,7 @@ static const char *user_of_netem(const struct gn_topology *t)
 	for (const struct gn_node *n = t->nodes; !t->ideal && n < t->nodes + t->n_nodes; n++)
 		if (n->program && uses_netem(n->program->command_text))
 			return n->name;
-	for (uint32_t i = 0; i < t->n_commands; i++)
+	for (uint32_t i = 0; i < gn_all_commands(t); i++)
 		if (t->commands[i].n_nodes && uses_netem(t->commands[i].command_text))
 			return t->nodes[*t->commands[i].nodes].name;
 	return NULL;

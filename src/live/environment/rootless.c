@@ -104,7 +104,7 @@ static int check_sysctls(const struct gn_topology *t, struct gn_err *err)
 
 static bool has_sandbox(const struct gn_topology *t)
 {
-	return gn_has_programs(t) || t->n_commands || t->n_clients || gn_any_check_pings(t);
+	return gn_has_programs(t) || gn_all_commands(t) || t->n_clients || gn_any_check_pings(t);
 }
 
 /* The kernel refuses a new /proc in a user namespace if parts of the existing one are hidden. */

@@ -71,7 +71,8 @@ static void log_fault(struct gn_live_faults *c, const struct gn_action *a, const
 			gn_last_fault_on_node(&c->last_fault, a, a->targets[i], rows[i].change, t);
 	if (!targets_nodes(a) && !rows->futile)
 		gn_last_fault_on_network(&c->last_fault, a, c->in_force, t);
-	c->last_action = t;
+	if (a->what != GN_ACTION_LOAD)
+		c->last_action = t;
 	gn_fault_log_add(c->log, &e);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/faults/commands.h"
 
+#include "live/faults/operations.h"
 #include "live/faults/programs.h"
 #include "topo/schedule/selectors.h"
 
@@ -115,7 +116,10 @@ static int read_reports(struct gn_live_commands *c, gn_time until, struct gn_err
 	int r;
 
 	while ((r = gn_command_runners_read(c->o.runners, &node, &report, err)) > 0) {
-		handle_report(c, node, &report);
+		if (report.command < c->o.topology->n_commands)
+			handle_report(c, node, &report);
+		else if ((r = gn_operations_report(c->o.faults, node, &report, err)) < 0)
+			return r;
 		if (gn_now() > until)
 			return 0;
 	}
@@ -184,7 +188,8 @@ gn_time gn_live_commands_next(const struct gn_live_commands *c)
 	for (uint32_t i = 0; i < c->o.topology->n_commands; i++)
 		next = GN_MIN(next, due_time(c, i));
 	/* A command that waits for a fault is started when that fault wakes the main loop. */
-	return next < gn_live_faults_pending(c->o.faults) ? next : GN_NEVER;
+	return GN_MIN(next < gn_live_faults_pending(c->o.faults) ? next : GN_NEVER,
+		      gn_operations_next(c->o.faults));
 }
 
 int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err)
@@ -193,6 +198,7 @@ int gn_live_commands_due(struct gn_live_commands *c, struct gn_err *err)
 	const gn_time now = gn_now();
 	gn_time fault = gn_live_faults_pending(c->o.faults);
 
+	gn_operations_start_due(c->o.faults);
 	for (uint32_t i = 0; r == 0 && i < c->o.topology->n_commands; i++) {
 		if (c->of[i].first_due && c->of[i].due != GN_NEVER && due_time(c, i) > now + GN_CHOICE_RETRY)
 			set_due(c, i, now); /* its selectors are backing off */
@@ -212,7 +218,9 @@ gn_time gn_live_commands_done_at(const struct gn_live_commands *c)
 {
 	const gn_time end = GN_MAX(c->tail_end, gn_live_faults_triggers_end(c->o.faults));
 
-	return end == GN_NEVER ? end : end + gn_live_faults_delay(c->o.faults, GN_NONE);
+	return end == GN_NEVER ? end
+			       : GN_MAX(end + gn_live_faults_delay(c->o.faults, GN_NONE),
+					gn_operations_awaited_until(c->o.faults));
 }
 
 bool gn_live_commands_are_done(const struct gn_live_commands *c)

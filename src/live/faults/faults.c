@@ -150,6 +150,8 @@ static void hasten_retries(struct gn_live_faults *c)
  * @ret_t: non-NULL for a manual action, which has no planned time. */
 static int act(struct gn_live_faults *c, const struct queued *q, int64_t *ret_t, struct gn_err *err)
 {
+	if (q->action->operation && q->action->ends) /* see operations.c */
+		return 0;
 	if (!gn_faults_must_wait(c, q->action))
 		return (c->issuer ? gn_issuer_send : gn_faults_act)(c, q, ret_t, err);
 	const gn_time now = GN_MAX(q->at, (gn_time)elapsed(c) + lead_of(c, q->action));
@@ -465,6 +467,7 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	gn_faults_clocks_done(c);
 	gn_faults_disks_done(c);
 	gn_rolls_done(c);
+	gn_operations_done(c);
 	for (size_t i = 0; i < c->n_manual; i++)
 		gn_actions_done(&c->manual_actions[i]);
 	free(c->manual_actions);

@@ -76,6 +76,8 @@ struct gn_live_faults {
 	const struct gn_omitted_faults *omitted; /* or NULL */
 	bool *is_omitted;			 /* with @omitted, by fault number */
 	struct gn_measure lateness;
+	struct gn_open_operation *operations; /* a list, with the oldest first */
+	bool have_operations_ended;
 	struct gn_mark *marks; /* the periods of `gossipnet mark` */
 	size_t n_marks, cap_marks;
 	struct gn_roll *rolls;		   /* the latest roll, or NULL */
@@ -263,6 +265,12 @@ int gn_faults_plan_entry(const struct gn_live_faults *c, const char *text, gn_ti
 
 /* Return whether to drop the action @q, which is due, and record that. */
 bool gn_faults_omits(struct gn_live_faults *c, const struct queued *q);
+
+/* ---- operations.c ---- */
+
+int gn_operations_begin(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			struct action_result *row, struct gn_err *err);
+void gn_operations_done(struct gn_live_faults *c);
 
 /* ---- packets.c ---- */
 

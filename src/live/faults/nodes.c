@@ -194,6 +194,7 @@ static int (*const operations[GN_N_VERBS])(struct gn_live_faults *c, const struc
 	[GN_ACTION_TRUNCATE] = gn_faults_corrupt,
 	[GN_ACTION_CPU] = limit,
 	[GN_ACTION_MEMORY] = limit,
+	[GN_ACTION_OPERATION] = gn_operations_begin,
 };
 
 /* A restart of a group in which some nodes are stopped is meant for those, and spares the others. The end of

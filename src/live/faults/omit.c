@@ -32,7 +32,7 @@ bool gn_faults_omits(struct gn_live_faults *c, const struct queued *q)
 {
 	const struct gn_action *a = q->action;
 
-	if (!c->omitted || q->plan || q->roll || q->is_armed)
+	if (!c->omitted || q->plan || q->roll || q->is_armed || a->load)
 		return false;
 	bool *is_omitted = &c->is_omitted[GN_MIN(a->fault, c->o.topology->n_actions)];
 

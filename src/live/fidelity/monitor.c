@@ -50,8 +50,9 @@ static const char quota_remedy[] = "raise the CPU quota of the container or serv
 void gn_fidelity_begin(struct gn_fidelity_monitor *w, const struct gn_nodes *nodes, bool in_guest)
 {
 	const struct gn_topology *t = nodes->topology;
-	const enum gn_cpu_scope on_host =
-		gn_has_programs(t) || t->n_commands || t->n_clients ? GN_CPU_DESCENDANTS : GN_CPU_CHILDREN;
+	const enum gn_cpu_scope on_host = gn_has_programs(t) || gn_all_commands(t) || t->n_clients
+						  ? GN_CPU_DESCENDANTS
+						  : GN_CPU_CHILDREN;
 
 	w->in_guest = in_guest;
 	w->drops = gn_kernel_drops();

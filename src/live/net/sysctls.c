@@ -117,7 +117,7 @@ static bool *customized_nodes(const struct gn_topology *t)
 
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		customized[v] = t->nodes[v].program || t->nodes[v].sysctls;
-	for (uint32_t c = 0; c < t->n_commands; c++)
+	for (uint32_t c = 0; c < gn_all_commands(t); c++)
 		for (uint32_t i = 0; i < t->commands[c].n_nodes; i++)
 			customized[t->commands[c].nodes[i]] = true;
 	for (uint32_t c = 0; c < t->n_clients; c++)

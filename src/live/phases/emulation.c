@@ -120,7 +120,7 @@ static int faults(struct emulation *e, struct gn_err *err)
 	struct gn_descriptor reports = { .fd = gn_command_runners_fd(e->runners) };
 	int r = 0;
 
-	if (e->commands && e->t->n_commands)
+	if (e->commands && gn_all_commands(e->t))
 		gn_descriptor_watch(&e->loop, &reports, EPOLLIN); /* on failure, they are polled every tick */
 	gn_timer_poll(&e->loop, &e->tick, e->behind ? GN_DRAIN_BUDGET : GN_TICK,
 		      is_urgent ? GN_ACTIVITY_ALWAYS : GN_ACTIVITY_RECORDS);

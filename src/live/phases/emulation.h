@@ -110,7 +110,8 @@ struct gn_role {
 struct gn_run_control {
 	_Atomic gn_time start; /* time zero, or 0 before the run has begun */
 	_Atomic bool ends;
-	_Atomic bool is_ready; /* the check `eventually: ready` would pass now */
+	_Atomic bool
+		is_ready; /* the check `eventually: ready` would pass now, and no operation is in progress */
 	bool ends_at_crash;
 	bool needs_real_disk; /* as in struct gn_outcome, once the run has ended */
 };

@@ -8,6 +8,7 @@
 #include "live/checks/checks.h"
 #include "live/collector/states.h"
 #include "live/environment/capacity.h"
+#include "live/faults/operations.h"
 #include "live/faults/programs.h"
 #include "live/net/sysctls.h"
 #include "live/node/program/process.h"
@@ -115,7 +116,8 @@ static bool poll_control(const struct emulation *e)
 	c->start = e->start;
 	const struct gn_evidence readiness = gn_live_faults_readiness(e->faults, false);
 
-	c->is_ready = gn_decide(&readiness).outcome == GN_CHECK_PASSED;
+	c->is_ready =
+		gn_decide(&readiness).outcome == GN_CHECK_PASSED && !gn_operations_awaited_until(e->faults);
 	if (c->ends_at_crash && e->outcome.failure == GN_FAILURE_CRASH)
 		c->ends = true;
 	return c->ends;
@@ -130,7 +132,8 @@ bool gn_emulation_is_over(struct emulation *e)
 	else if (e->asked_to_end || poll_control(e))
 		*ret = GN_ENDED_DONE;
 	else if (e->t->until_informed && gn_collector_all_informed(&e->collector) &&
-		 !has_pending_programs(e) && (!e->t->n_commands || gn_live_commands_are_done(e->commands)))
+		 !has_pending_programs(e) &&
+		 (!gn_all_commands(e->t) || gn_live_commands_are_done(e->commands)))
 		*ret = GN_ENDED_INFORMED;
 	else if (e->t->until_done && is_done(e))
 		*ret = GN_ENDED_DONE;
@@ -269,6 +272,7 @@ void gn_emulation_end_schedule(struct emulation *e, int r)
 
 		gn_final_evidence_store(e->store, GN_EVENTUALLY_READY, &readiness);
 	}
+	gn_operations_end(e->faults, r == 0 && !e->interrupted && e->outcome.failure != GN_FAILURE_CRASH);
 	e->o->role->serve_faults(e, false);
 	gn_dependencies_end(e->dependencies, r == 0 && !e->interrupted);
 	gn_emulation_show(e, "stopping", 0, 0);

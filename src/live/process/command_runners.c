@@ -69,7 +69,7 @@ static bool receive(const struct gn_command_runners *runners, int socket, struct
 	if (n <= (ssize_t)offsetof(struct gn_command_report, output))
 		return false;
 	((char *)ret)[n - 1] = ret->reason.text[sizeof(ret->reason.text) - 1] = '\0';
-	return ret->command < runners->t->n_commands && ret->outcome <= GN_COMMAND_ERROR;
+	return ret->command < gn_all_commands(runners->t) && ret->outcome <= GN_COMMAND_ERROR;
 }
 
 int gn_command_runners_read(struct gn_command_runners *runners, uint32_t *ret_node,
@@ -162,7 +162,7 @@ static int start_all(struct gn_command_runners *runners, const struct gn_network
 		.topology = t, .enter.hosts = hosts, .result_dir = dir, .parent = self
 	};
 
-	for (const struct gn_command_plan *c = t->commands; c < t->commands + t->n_commands; c++) {
+	for (const struct gn_command_plan *c = t->commands; c < t->commands + gn_all_commands(t); c++) {
 		for (uint32_t i = 0; r == 0 && i < c->n_nodes; i++) {
 			o.node = c->nodes[i];
 			r = runners->of[o.node].pid || !gn_is_local(t, o.node)
@@ -188,9 +188,9 @@ int gn_command_runners_new(const struct gn_topology *t, const struct gn_network 
 			? gn_fail(err, -errno, "cannot wait for the commands that run in the nodes: %m")
 			: 0;
 
-	if (r == 0 && t->n_commands)
+	if (r == 0 && gn_all_commands(t))
 		r = start_all(runners, net, dir, cancel, err);
-	if (r == 0 && t->n_commands && dispatcher)
+	if (r == 0 && gn_all_commands(t) && dispatcher)
 		runners->server = gn_command_server_new(t, dispatcher, runners);
 	if (r < 0)
 		gn_command_runners_free(runners);
@@ -202,7 +202,8 @@ int gn_command_runners_new(const struct gn_topology *t, const struct gn_network 
 int gn_command_runners_use_agents(struct gn_command_runners *runners, struct gn_dispatcher *agents,
 				  struct gn_err *err)
 {
-	return runners->t->n_commands ? gn_command_proxy_new(runners->t, agents, &runners->proxy, err) : 0;
+	return gn_all_commands(runners->t) ? gn_command_proxy_new(runners->t, agents, &runners->proxy, err)
+					   : 0;
 }
 
 void gn_command_runners_stop(struct gn_command_runners *runners)

@@ -344,7 +344,7 @@ static uint32_t programs_of(const struct gn_topology *t)
 	enum { FOR_COMMANDS = 8 };
 
 	return t->gossip.n_runners - (t->gossip.by_programs ? 0 : t->gossip.n_members) +
-	       (t->n_commands ? FOR_COMMANDS : 0);
+	       (gn_all_commands(t) ? FOR_COMMANDS : 0);
 }
 
 /* The guest creates all host files as one user. Under root, choose the user of the programs with `writable:`.

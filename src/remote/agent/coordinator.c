@@ -39,6 +39,11 @@ static void engine_free_p(struct gn_engine **e)
 
 static int check_topology(const struct gn_topology *t, struct gn_err *err)
 {
+	if (t->n_operations)
+		return gn_fail(
+			err, -EINVAL,
+			"%s: operations need a single machine; run without --on, or schedule commands with \"run\"",
+			t->commands[t->n_commands].place);
 	if (t->n_triggers)
 		return gn_fail(
 			err, -EINVAL,

@@ -34,7 +34,7 @@ void gn_last_fault_on_node(struct gn_last_fault *l, const struct gn_action *a, u
 	const bool overlaps =
 		change == GN_NODE_UNCHANGED && (kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE);
 
-	if (l->matters &&
+	if (l->matters && kind != GN_FAULT_LOAD &&
 	    (gn_member_of(l->t, node) != GN_NONE ? !overlaps : gn_switches_power(a) && l->matters[node]))
 		l->at = GN_MAX(l->at, at);
 }

@@ -44,7 +44,8 @@ static const char dependencies[] =
 	"  UNION SELECT client, target FROM audit"
 	"  UNION SELECT client, target FROM operation WHERE final) ON id = client WHERE target NOT NULL),"
 	" passive AS (SELECT node FROM resource GROUP BY node HAVING max(cpu_ns) IS NULL"
-	"  EXCEPT SELECT node FROM command),"
+	"  EXCEPT SELECT node FROM command"
+	"  EXCEPT SELECT node FROM fault_node JOIN fault ON id = fault WHERE what = 'operation'),"
 	" sent(a, b) AS (SELECT src, ifnull(dst, 0) FROM traffic"
 	"  WHERE dst NOT NULL OR protocol NOT IN ('arp', 'icmpv6', 'igmp') UNION SELECT node, target FROM used),"
 	" edge AS (SELECT a, b FROM sent UNION SELECT b, a FROM sent"
@@ -73,11 +74,13 @@ int gn_recorded_faults_read(sqlite3 *db, struct gn_recorded_faults *ret, struct 
 	size_t cap = 0;
 	int r = 0;
 
-	GN_EACH_ROW (q, db,
-		     "SELECT id, t_ns, until_ns, delay_ns, jitter_ns, what, title,"
-		     " 'unfinished_fault_' || id IN (SELECT key FROM meta) FROM fault"
-		     " LEFT JOIN fault_delay ON fault = id ORDER BY t_ns, id",
-		     GN_NO_ARGS, r, err) {
+	GN_EACH_ROW (
+		q, db,
+		"SELECT id, t_ns, until_ns, delay_ns, jitter_ns, what, title,"
+		" 'unfinished_fault_' || id IN (SELECT key FROM meta) FROM fault"
+		" LEFT JOIN fault_delay ON fault = id WHERE what IS NOT 'load'"
+		" OR (? AND CAST(substr(title, instr(title, ':') + 1) AS REAL) >= 100) ORDER BY t_ns, id",
+		GN_ROW(gn_integer(ret->includes_bursts)), r, err) {
 		const enum gn_action_what what = gn_verb_named(gn_db_string(q, 5));
 
 		*GN_APPEND(ret->every, ret->n_every, cap) = (struct gn_recorded_fault){

@@ -32,6 +32,9 @@ struct gn_separation {
 struct gn_recorded_faults {
 	struct gn_recorded_fault *all, *every; /* the related faults and those of the run, sorted by .begin */
 	size_t n, n_every;
+	/* Set before reading. A high load can cause an outage, but neither excuses nor tests anything in a
+	 * check. */
+	bool includes_bursts;
 	int64_t last_loss; /* the last related power loss that could undo changes, or INT64_MIN */
 	struct gn_separation *separations; /* sorted by .t and .src */
 	struct gn_fault_place *places;

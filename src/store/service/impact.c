@@ -286,7 +286,7 @@ static void close_writer(struct writer *w)
 int gn_derive_outages(sqlite3 *db, struct gn_err *err)
 {
 	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
-	GN_CLEANUP(close_writer) struct writer w = { .db = db };
+	GN_CLEANUP(close_writer) struct writer w = { .db = db, .faults.includes_bursts = true };
 	int r = gn_past_clients_read(db, NULL, &clients, err);
 
 	if (!r && clients.n)

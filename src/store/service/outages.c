@@ -157,7 +157,7 @@ static int64_t due(const struct search *s)
 	int64_t sent = s->next < c->n ? c->requests[s->next].sent : INT64_MAX;
 
 	/* A program may wait for each reply, but must then go on at the rate that the topology states. */
-	if (c->interval)
+	if (c->interval && !c->has_load)
 		sent = GN_MIN(sent, GN_MAX(previous, s->last_reply) + c->interval);
 	return c->reported && sent >= s->last_reply ? sent + s->usual : s->last_reply + sent - previous;
 }
@@ -246,6 +246,32 @@ static void add_first_pause(struct search *s)
 	}
 }
 
+/* Consider the requests up to @after, where the client stopped sending. The observation ends when one more
+ * request would have been answered, or have failed like the last. */
+static void add_unanswered(struct search *s, size_t after)
+{
+	const struct gn_past_client *c = s->c;
+	const struct gn_past_request *last = &c->requests[after - 1];
+	const int64_t step = c->interval ? c->interval : last->ended - last->sent;
+	const int64_t end = GN_MIN(due(s) + last->sent - c->requests[s->next].sent + step,
+				   last->ended + (gn_has_failed(last) ? step : 0));
+
+	add_pause(s, end, after, step);
+}
+
+/* The service may have worked while the client was idle, so no outage up to the request @last spans such a
+ * time. */
+static void split_at_idle_times(struct search *s, size_t last)
+{
+	for (size_t i = s->next + 1; i <= last; i++) {
+		if (!gn_resumes_at(s->c, i))
+			continue;
+		add_unanswered(s, i);
+		s->next = i;
+		s->last_reply = s->c->requests[i - 1].sent + s->fastest;
+	}
+}
+
 /* Consider the period after the last successful reply. */
 static void add_last_pause(struct search *s)
 {
@@ -258,13 +284,8 @@ static void add_last_pause(struct search *s)
 	}
 	if (s->next == c->n)
 		return;
-	/* The observation ends when one more request would have been answered, or have failed like the last.
-	 */
-	const int64_t step = c->interval ? c->interval : last->ended - last->sent;
-	const int64_t end = GN_MIN(due(s) + last->sent - c->requests[s->next].sent + step,
-				   last->ended + (gn_has_failed(last) ? step : 0));
-
-	add_pause(s, end, c->n, step);
+	split_at_idle_times(s, c->n);
+	add_unanswered(s, c->n);
 }
 
 /* A handshake of the client is latency, but only up to this length. After that, the server has held it up. */
@@ -312,6 +333,7 @@ int gn_pauses_find(const struct gn_past_client *c, const struct gn_recorded_faul
 	for (size_t i = 0; i < n; i++) {
 		const size_t k = replies[i].request;
 
+		split_at_idle_times(&s, k);
 		if (s.next < c->n)
 			add_pause(&s, replies[i].t, k,
 				  k > s.next ? requests[k].sent - requests[k - 1].sent : 0);

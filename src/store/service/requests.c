@@ -10,12 +10,14 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 {
 	int r = 0;
 
-	GN_EACH_ROW (q, db,
-		     "SELECT id, interval_ns, stall_ns, node, kind = 'api',"
-		     " (SELECT value FROM meta WHERE key = 'ended_ns'), name, model = 'set'"
-		     " FROM client NATURAL LEFT JOIN (SELECT NULL AS model)" /* which older results lack */
-		     " WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
-		     GN_ROW(gn_text(name)), r, err) {
+	GN_EACH_ROW (
+		q, db,
+		"SELECT id, interval_ns, stall_ns, node, kind = 'api',"
+		" (SELECT value FROM meta WHERE key = 'ended_ns'), name, model = 'set',"
+		" kind != 'api' AND node IN (SELECT node FROM fault_node JOIN fault ON fault.id = fault WHERE what = 'load')"
+		" FROM client NATURAL LEFT JOIN (SELECT NULL AS model)" /* which older results lack */
+		" WHERE ?1 IS NULL OR name = ?1 ORDER BY id",
+		GN_ROW(gn_text(name)), r, err) {
 		*GN_APPEND(ret->all, ret->n, ret->cap) =
 			(struct gn_past_client){ .id = sqlite3_column_int64(q, 0),
 						 .interval = gn_time_column(q, 1),
@@ -23,6 +25,7 @@ static int read_clients(sqlite3 *db, const char *name, struct gn_past_clients *r
 						 .node = sqlite3_column_int64(q, 3),
 						 .reported = sqlite3_column_int(q, 4),
 						 .uses_set = sqlite3_column_int(q, 7),
+						 .has_load = sqlite3_column_int(q, 8),
 						 .run_end = gn_time_column(q, 5),
 						 .name = gn_strdup(gn_db_string(q, 6)) };
 	}

@@ -49,6 +49,7 @@ struct gn_past_client {
 	int64_t id, node;
 	char *name;
 	bool reported;			  /* a program makes the requests and reports them */
+	bool has_load;			  /* the schedule may have changed its rate */
 	bool uses_set;			  /* its reads list a whole set, and are rare by default */
 	bool needs[GN_ACCESSES];	  /* the kinds of access that must be proven to work */
 	int64_t run_end;		  /* 0 if the run is in progress or was killed */
@@ -56,6 +57,22 @@ struct gn_past_client {
 	struct gn_past_request *requests; /* sorted by .sent */
 	size_t n, cap, n_reads;
 };
+
+/* Return for how long a low load kept the client from sending before its request @i. */
+static inline int64_t gn_idle_before(const struct gn_past_client *c, size_t i)
+{
+	return c->has_load && i && i < c->n
+		       ? GN_MAX(c->requests[i].sent - c->requests[i - 1].sent - c->interval, (int64_t)0)
+		       : 0;
+}
+
+/* Return whether that time was a pause, as opposed to the usual interval of a low rate. */
+static inline bool gn_resumes_at(const struct gn_past_client *c, size_t i)
+{
+	return gn_idle_before(c, i) &&
+	       gn_idle_before(c, i) >
+		       GN_MIN(gn_idle_before(c, i - 1), gn_idle_before(c, i + 1) ?: INT64_MAX) + c->interval;
+}
 
 struct gn_past_clients {
 	struct gn_past_client *all; /* sorted by ID */

@@ -126,7 +126,7 @@ static struct gn_gossip_census count_nodes(const struct gn_planning *p)
 bool gn_gossip_is_off(const struct gn_planning *p)
 {
 	return (gn_planning_has_commands(p) || gn_planning_is_checked(p) || p->raw->clients.at ||
-		p->explicit_addressing) &&
+		p->raw->operations.n || p->explicit_addressing) &&
 	       !p->raw->gossip.at && !p->raw->events.at;
 }
 

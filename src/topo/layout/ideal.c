@@ -308,7 +308,7 @@ static bool needs_hosts(const struct gn_planning *p)
 		if (nodes[i].command.at || nodes[i].image.at || nodes[i].build.at)
 			return true;
 	return gn_planning_has_commands(p) || gn_planning_has_live_checks(p) || raw->clients.n ||
-	       raw->capture.items || raw->capture.number;
+	       raw->operations.n || raw->capture.items || raw->capture.number;
 }
 
 /* A live run requires the key `network`, because a file that has neither links nor that key has more likely

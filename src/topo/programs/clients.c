@@ -169,6 +169,11 @@ static void check_variables(struct draft *d, const struct gn_exchange_plan *x, c
 		gn_value_error(d->p, key,
 			       "$VALUE, $TARGET and $TARGET_IP are replaced in the text and are not in the "
 			       "environment; write them without braces");
+	else if (gn_exchange_uses(x, "PADDING") &&
+		 (x == &d->c->verify.exchange || x == &d->c->workload.operations[GN_OP_READ].exchange))
+		gn_value_error(
+			d->p, key,
+			"a read cannot know the $PADDING of a write; keep it out of the keys, and remove it here");
 	else if (d->c->workload.model && (gn_exchange_uses(x, "{KEY") || gn_exchange_uses(x, "{OLD")))
 		gn_value_error(
 			d->p, key,
@@ -242,9 +247,10 @@ static void report_no_kind(struct draft *d, const struct gn_raw *within)
 static void plan_exchange(struct draft *d, const struct gn_raw_exchange *raw, const struct gn_raw *within,
 			  struct gn_exchange_plan *ret)
 {
-	gn_planning_exchange(
-		d->p, raw, d->c->workload.model ? "TARGET TARGET_IP KEY VALUE OLD" : "TARGET TARGET_IP VALUE",
-		ret);
+	gn_planning_exchange(d->p, raw,
+			     d->c->workload.model ? "TARGET TARGET_IP KEY VALUE OLD PADDING"
+						  : "TARGET TARGET_IP VALUE PADDING",
+			     ret);
 
 	if (gn_exchange_planners[ret->kind] && gn_exchange_planners[ret->kind]->connect)
 		connect_statement(d, ret);

@@ -106,8 +106,8 @@ const char *gn_planning_host(struct gn_planning *p, const struct gn_field *writt
 const char *gn_planning_reply_pattern(struct gn_planning *p, const struct gn_field *written)
 {
 	static const struct gn_named_text samples[] = {
-		{ "KEY", "x" },	 { "OLD", "x" }, { "VALUE", "x" }, { "TARGET", "x" }, { "TARGET_IP", "x" },
-		{ "NAME", "x" }, { "IP", "x" },	 { "INDEX", "1" }, { NULL, NULL }
+		{ "KEY", "x" },	 { "OLD", "x" }, { "VALUE", "x" }, { "TARGET", "x" },  { "TARGET_IP", "x" },
+		{ "NAME", "x" }, { "IP", "x" },	 { "INDEX", "1" }, { "PADDING", "x" }, { NULL, NULL }
 	};
 
 	if (!written->at || written->bad)

@@ -93,7 +93,7 @@ static bool runs_commands(const struct gn_topology *t, const struct gn_name *gro
 		gn_clients_use(t, GN_EXCHANGE_COMMAND) || gn_clients_use(t, GN_EXCHANGE_DRIVER);
 	bool runs = false;
 
-	for (uint32_t i = 0; i < t->n_commands; i++)
+	for (uint32_t i = 0; i < gn_all_commands(t); i++)
 		runs |= includes_any(group, t->commands[i].nodes, t->commands[i].n_nodes);
 	for (uint32_t i = 0; clients_do && i < t->n_clients; i++)
 		runs |= includes_any(group, t->clients[i].nodes, t->clients[i].n_nodes);
@@ -159,7 +159,7 @@ int gn_planning_variables(struct gn_planning *p)
 		plan_lists(p, &p->groups[i]);
 	for (uint32_t i = 0; i < p->raw->nodes.n; i++)
 		plan_entry(p, &entries[i]);
-	for (uint32_t i = 0; i < p->t.n_commands; i++) {
+	for (uint32_t i = 0; i < gn_all_commands(&p->t); i++) {
 		const struct gn_command_plan *c = &p->t.commands[i];
 
 		for (uint32_t k = 0; k < c->n_nodes; k++)

@@ -70,7 +70,7 @@ int gn_planning_debuggers(struct gn_planning *p)
 	for (uint32_t v = 0; p->nodes && v < p->t.n_nodes; v++)
 		if (p->nodes[v].prepared & GN_PREPARED_CLOCK && names_debugger(p->nodes[v].program->command))
 			p->nodes[v].prepared |= GN_PREPARED_PRELOAD;
-	for (uint32_t k = 0; p->nodes && k < p->t.n_commands; k++) {
+	for (uint32_t k = 0; p->nodes && k < gn_all_commands(&p->t); k++) {
 		const struct gn_command_plan *c = &p->t.commands[k];
 
 		for (uint32_t i = 0; i < c->n_nodes; i++)

@@ -22,19 +22,20 @@ void gn_schedule_begin_commands(struct gn_schedule *s)
 	static const char *const nothing[] = { NULL };
 	struct gn_planning *p = s->p;
 
-	if (!gn_planning_has_commands(p) && !gn_clients_use(&p->t, GN_EXCHANGE_COMMAND) &&
-	    !gn_clients_use(&p->t, GN_EXCHANGE_DRIVER))
+	if (!gn_planning_has_commands(p) && !p->raw->operations.n &&
+	    !gn_clients_use(&p->t, GN_EXCHANGE_COMMAND) && !gn_clients_use(&p->t, GN_EXCHANGE_DRIVER))
 		return;
 	struct gn_program *none = gn_arena_alloc(&p->arena, sizeof(*none));
 
-	p->t.commands = p->commands =
-		gn_arena_alloc(&p->arena, (p->raw->schedule.n + 1) * sizeof(*p->commands));
+	p->t.commands = p->commands = gn_arena_alloc(
+		&p->arena, (p->raw->schedule.n + 2 * p->raw->operations.n + 1) * sizeof(*p->commands));
 	none->writable = nothing;
 	/* A stored result may be opened on another machine, where the directory does not exist. */
 	none->directory = p->options->network_only || p->raw->folder.bad
 				  ? "/"
 				  : gn_planning_directory(p, &p->raw->folder,
 							  gn_planning_has_commands(p) ? p->raw->schedule.at
+							  : p->raw->operations.n      ? p->raw->operations.at
 										      : p->raw->clients.at);
 	p->t.default_program = none;
 }

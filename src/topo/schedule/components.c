@@ -677,7 +677,7 @@ static bool has_all_routes(const struct gn_topology *t)
 		if (i->dhcp_client || i->masquerade || i->n_forwards || i->proxy_arp)
 			return false;
 	return e->routing == GN_ROUTING_STATIC ||
-	       (e->routing == GN_ROUTING_MANUAL && !t->n_commands && !gn_has_programs(t));
+	       (e->routing == GN_ROUTING_MANUAL && !gn_all_commands(t) && !gn_has_programs(t));
 }
 
 int gn_components_new(const struct gn_topology *t, struct gn_components **ret)

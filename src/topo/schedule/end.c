@@ -37,7 +37,7 @@ void gn_schedule_settle_end(struct gn_schedule *s)
 
 	if (t->n_events)
 		t->tail = GN_MAX(t->tail, t->events[t->n_events - 1].at);
-	if (!t->until_done || t->n_commands || t->n_clients || gn_planning_has_live_checks(s->p) ||
+	if (!t->until_done || gn_all_commands(t) || t->n_clients || gn_planning_has_live_checks(s->p) ||
 	    gn_has_programs(t) || s->p->options->network_only)
 		return;
 	/* Without commands, checks or programs, the end time is known in advance, as the simulator

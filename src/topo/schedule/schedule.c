@@ -242,6 +242,8 @@ static void (*const planners[GN_N_VERBS])(struct gn_schedule *s) = {
 	[GN_ACTION_CHURN] = gn_schedule_churn,
 	[GN_ACTION_RUN] = gn_schedule_run,
 	[GN_ACTION_SLEEP] = plan_sleep,
+	[GN_ACTION_LOAD] = gn_schedule_load,
+	[GN_ACTION_OPERATION] = gn_schedule_operation,
 };
 
 void gn_schedule_verb(struct gn_schedule *s)
@@ -459,7 +461,9 @@ int gn_planning_schedule(struct gn_planning *p)
 	if (!p->nodes_missing && !p->members_invalid)
 		plan_limits(&s);
 	gn_schedule_begin_commands(&s);
+	gn_schedule_declare_operations(&s);
 	gn_schedule_entries(&s, p->raw->schedule.items, n, 0);
+	gn_schedule_add_operation_commands(p);
 	if (gn_diag_count(p->diag) == before)
 		gn_schedule_check_values(&s);
 	if (!gn_diag_count(p->diag))

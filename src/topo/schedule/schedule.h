@@ -90,6 +90,8 @@ void gn_schedule_reset_connections(struct gn_schedule *s);
 void gn_schedule_roll(struct gn_schedule *s);
 void gn_schedule_kill(struct gn_schedule *s);
 void gn_schedule_signal(struct gn_schedule *s);
+void gn_schedule_load(struct gn_schedule *s);
+void gn_schedule_operation(struct gn_schedule *s);
 void gn_schedule_corruption(struct gn_schedule *s); /* flip-bit, truncate */
 void gn_schedule_on_nodes(struct gn_schedule *s);   /* all other verbs on nodes */
 
@@ -134,6 +136,10 @@ void gn_schedule_churn(struct gn_schedule *s);
 void gn_schedule_begin_commands(struct gn_schedule *s);
 /* Add the command of the `run:` schedule entry @s->raw to the topology. */
 void gn_schedule_run(struct gn_schedule *s);
+
+/* Plan `operations:` before the entries of the schedule, and the operations' commands after them. */
+void gn_schedule_declare_operations(struct gn_schedule *s);
+void gn_schedule_add_operation_commands(struct gn_planning *p);
 
 /* Isolate the commands that a fault on their node's program could hit, or that may look for a background
  * command. Files from before the key `isolated` rely on that. */

@@ -263,7 +263,7 @@ static void remark_on_failure(struct gn_feature *f, const struct gn_environment 
 		       n->name);
 		return;
 	}
-	if (gn_has_programs(t) || t->n_commands)
+	if (gn_has_programs(t) || gn_all_commands(t))
 		gn_log(GN_LOG_INFO, "the programs' clocks started at %s%s",
 		       gn_format_date(date, start_date_of(t)),
 		       t->start_date

@@ -39,8 +39,8 @@ static bool start(struct gn_hosted_command *c, uint32_t command, int output)
 {
 	const struct gn_supervisor *s = c->supervisor;
 
-	if (command >= s->t->n_commands || output < 0 || s->stopping || s->over ||
-	    (s->program->container && !s->pid))
+	if (command >= gn_all_commands(s->t) || !s->t->commands[command].argv || output < 0 || s->stopping ||
+	    s->over || (s->program->container && !s->pid))
 		return false;
 	gn_send_with_fd(c->runner.fd, &(int){ GN_HOSTED_STARTED }, sizeof(int), -1);
 	c->pid = gn_sandbox_spawn(s->t, s->job->node, s->t->commands[command].argv,
@@ -83,7 +83,7 @@ static void on_connection(struct gn_descriptor *d)
 
 int gn_hosted_commands_open(struct gn_supervisor *s, struct gn_err *err)
 {
-	if (!s->t->n_commands)
+	if (!gn_all_commands(s->t))
 		return 0;
 	const int fd = gn_hosting_socket(s->job->node, true);
 

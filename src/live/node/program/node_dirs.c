@@ -13,7 +13,7 @@
 
 bool gn_needs_node_dirs(const struct gn_topology *t)
 {
-	return gn_has_programs(t) || t->n_commands || t->n_clients || gn_any_check_pings(t);
+	return gn_has_programs(t) || gn_all_commands(t) || t->n_clients || gn_any_check_pings(t);
 }
 
 int gn_node_dirs_check_space(const char *result_dir, const struct gn_environment *environment,

@@ -125,7 +125,7 @@ static uint64_t role_of(const struct gn_topology *t, uint32_t node, gn_strv word
 {
 	enum { OTHER, PROGRAM, COMMAND };
 
-	for (uint32_t i = 0; t->draws_by_name && i < t->n_commands; i++)
+	for (uint32_t i = 0; t->draws_by_name && i < gn_all_commands(t); i++)
 		if (words == t->commands[i].argv)
 			return COMMAND;
 	return t->nodes[node].program && words == t->nodes[node].program->command ? PROGRAM : OTHER;

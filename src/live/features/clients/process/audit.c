@@ -55,6 +55,8 @@ static bool is_allowed(const struct gn_audit *a, const struct probe *p)
 
 	if (a->stage == GN_AUDIT_BEFORE) /* the states are still unknown */
 		return !c->plan->state || !writes;
+	if (a->stage == GN_AUDIT_DURING && gn_load_at(a->c, gn_now()).ppm < GN_NORMAL_LOAD)
+		return false; /* a probe is judged by the requests around it */
 	if (a->stage == GN_AUDIT_AFTER && c->workload && writes && gn_is_agent(c->o->topology))
 		return false; /* the final reads on another machine may have begun */
 	if (a->stage == GN_AUDIT_AFTER && request->kind == GN_EXCHANGE_DRIVER &&

@@ -29,7 +29,8 @@ enum {
 void gn_client_variables_for(const struct gn_client *c, uint32_t number, uint32_t target,
 			     struct gn_request_variables *ret)
 {
-	*ret = (struct gn_request_variables){ .all = { { "VALUE", ret->value } } };
+	*ret = (struct gn_request_variables){ .all = { { "VALUE", ret->value },
+						       { "PADDING", c->load.padding ?: "AAAA" } } };
 	gn_client_value(c->o->instance, number, ret->value);
 	if (!c->plan->n_targets)
 		return;
@@ -38,10 +39,10 @@ void gn_client_variables_for(const struct gn_client *c, uint32_t number, uint32_
 	gn_node_variables(c->o->topology, target, &ret->target);
 	if (shared)
 		gn_ip_text(shared->ip, ret->target.ip);
-	ret->all[1] = (struct gn_named_text){
+	ret->all[2] = (struct gn_named_text){
 		"TARGET", c->o->topology->nodes[gn_network_owner(c->o->topology, target)].name
 	};
-	ret->all[2] = (struct gn_named_text){ "TARGET_IP", ret->target.ip };
+	ret->all[3] = (struct gn_named_text){ "TARGET_IP", ret->target.ip };
 }
 
 void gn_client_variables(const struct gn_client *c, uint32_t number, struct gn_request_variables *ret)
@@ -65,6 +66,8 @@ gn_time gn_client_due(const struct gn_client *c, uint32_t number)
 
 	if (number >= GN_FIRST_EXTRA_WRITE)
 		return gn_client_time(c, c->extra.times[number - GN_FIRST_EXTRA_WRITE]);
+	if (number >= GN_FIRST_SURPLUS)
+		return c->load.times[number - GN_FIRST_SURPLUS];
 	return p->start + (c->o->instance - p->first) * p->interval / p->n_nodes + number * p->interval;
 }
 
@@ -108,6 +111,12 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum
 						     .function = (uint8_t)function } };
 
 	c->in_flight--;
+	gn_load_adapt(c, result->outcome ? GN_NEVER : r.latency);
+	if (result->local && number >= GN_FIRST_SURPLUS && number < GN_FIRST_EXTRA_WRITE) {
+		gn_client_report_gap(c, GN_GAP_REDUCED_LOAD, "gave up an additional request: %s",
+				     result->detail);
+		return;
+	}
 	gn_extra_writes_plan(c, result->outcome ? GN_NEVER : r.latency, now);
 	if (c->audit && result->outcome && result->status == TOO_MANY_REQUESTS)
 		gn_client_report_gap(c, GN_GAP_RATE_LIMIT,
@@ -150,11 +159,14 @@ void gn_client_send(struct gn_client *c, uint32_t number)
 	const gn_time deadline = planned(c, number) + c->plan->timeout;
 
 	c->in_flight++;
+	gn_load_pad(c, planned(c, number));
 	if (c->workload)
 		gn_workload_start(c->workload, (uint64_t)c->failovers << 32 | number,
 				  gn_client_target(c, c->failovers), deadline);
 	else
 		gn_client_start(c, c->requests, number, number, deadline);
+	free(gn_steal_ptr(&c->load.padding));
+	c->has_sent = true;
 }
 
 static void send_request(struct gn_client *c, uint32_t number, gn_dur lateness)
@@ -185,8 +197,9 @@ static void client_send_due(struct gn_client *c)
 	gn_time at = planned(c, c->sent), now;
 
 	for (int i = 0; i < BURST_MAX && at < c->end && at <= (now = gn_now()); i++) {
-		send_request(c, c->sent++, now - at);
-		at = planned(c, c->sent);
+		if (gn_load_admits(c, at))
+			send_request(c, c->sent, now - at);
+		at = planned(c, ++c->sent);
 	}
 	gn_timer_set(&c->loop, &c->next, at < c->end ? at : GN_NEVER);
 }
@@ -380,6 +393,7 @@ static void on_order(struct gn_descriptor *d)
 		c->start = order.t;
 		c->end = c->start + GN_MIN(c->plan->until, c->o->topology->duration);
 		gn_timer_set(&c->loop, &p->flush, c->start + FLUSH_INTERVAL);
+		gn_load_begin(c);
 		if (c->audit)
 			gn_audit_begin(c->audit);
 	} else {
@@ -489,6 +503,7 @@ static void run(struct process *p)
 	       gn_client_wait(c, GN_NEVER))
 		;
 	p->stage = VERIFYING;
+	gn_load_end(c);
 	if (c->audit) {
 		gn_audit_finish(c->audit, &p->finish.in_state);
 		gn_audit_cancel(c->audit);

@@ -99,7 +99,8 @@ struct gn_client_record {
 
 enum { GN_CLIENT_BATCH = 40, GN_REPLY_MAX = 1 << 20 /* bytes that `expect` sees */ };
 
-enum { GN_FIRST_EXTRA_WRITE = 900000000 }; /* as the number of a request; no timetable is that long */
+/* As the numbers of requests; no timetable is that long. */
+enum { GN_FIRST_SURPLUS = 800000000, GN_FIRST_EXTRA_WRITE = 900000000 };
 
 struct gn_client_process_options {
 	const struct gn_topology *topology;
@@ -141,6 +142,20 @@ struct gn_extra_writes {
 	size_t n, cap;
 };
 
+struct gn_client_load {
+	struct gn_load current; /* a cache, which is valid from .since on */
+	gn_time since;
+	uint32_t credit; /* toward the next request at a low load, in ppm */
+	uint32_t window; /* a surplus request needs fewer than so many in flight */
+	gn_dur fastest;
+	struct gn_timer timer;
+	gn_time *times; /* of the surplus requests, since the start of the run */
+	size_t n, cap;
+	double wanted;	 /* their number without any limit */
+	char *padding;	 /* of the request that is being sent, or NULL for the normal one */
+	uint64_t padded; /* bytes so far */
+};
+
 struct gn_client {
 	const struct gn_client_process_options *o;
 	const struct gn_client_plan *plan;
@@ -163,11 +178,13 @@ struct gn_client {
 	struct gn_acknowledgment *writes;
 	size_t n_writes, cap_writes;
 	struct gn_extra_writes extra;
+	struct gn_client_load load;
 	struct gn_audit *audit; /* or NULL */
 	struct gn_reply_forms forms[GN_WORKLOAD_FUNCTIONS];
 	bool has_reported_gap[GN_GAP_UNKNOWN];
 	bool started_early; /* time zero gave up waiting for the service */
 	bool is_served;	    /* the latest request has succeeded */
+	bool has_sent;
 	bool is_aborted;
 	bool has_reported_wait;
 	bool out_of_memory; /* a record or an acknowledgment is missing */
@@ -224,7 +241,7 @@ void gn_client_complete(struct gn_client *c, uint64_t tag, uint32_t target, enum
 
 /* The variables of one request. The struct must not be moved. */
 struct gn_request_variables {
-	struct gn_named_text all[7]; /* ended by a NULL name, with room for those of a workload */
+	struct gn_named_text all[8]; /* ended by a NULL name, with room for those of a workload */
 	struct gn_node_variables target;
 	char value[GN_VALUE_TEXT_SIZE];
 };
@@ -275,6 +292,23 @@ void gn_extra_writes_open(struct gn_client *c);
 
 /* Set the timer after each reply. @latency is that of the request, or GN_NEVER if it failed. */
 void gn_extra_writes_plan(struct gn_client *c, gn_dur latency, gn_time now);
+
+/* ---- load.c; its times are on CLOCK_MONOTONIC ---- */
+
+void gn_load_begin(struct gn_client *c);
+void gn_load_end(struct gn_client *c);
+
+/* Return the load at the time @at. Its member .until is the time of the next change. */
+struct gn_load gn_load_at(struct gn_client *c, gn_time at);
+
+/* Return whether to send the timetable's request for the time @at. Call this once for each. */
+bool gn_load_admits(struct gn_client *c, gn_time at);
+
+/* Set c->load.padding, which the caller frees, for a request at the time @at. */
+void gn_load_pad(struct gn_client *c, gn_time at);
+
+/* Take note of the @latency of a request, which is GN_NEVER if it failed. */
+void gn_load_adapt(struct gn_client *c, gn_dur latency);
 
 /* ---- replies.c ---- */
 

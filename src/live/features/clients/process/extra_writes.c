@@ -53,7 +53,8 @@ static void send_write(struct gn_timer *timer)
 	struct gn_client *c = timer->context;
 	const gn_time now = gn_now();
 
-	if (now < GN_MIN(c->extra.stop, c->end) && !c->in_flight) /* the next reply sets the timer again */
+	/* The next reply sets the timer again. */
+	if (now < GN_MIN(c->extra.stop, c->end) && !c->in_flight && gn_load_at(c, now).ppm)
 		gn_client_send(c, gn_extra_write_number(c, now));
 }
 

@@ -127,7 +127,7 @@ static gn_time end_of_calm(const struct gn_topology *t, gn_time start)
 	gn_time end = GN_NEVER;
 
 	for (uint32_t i = 0; i < t->n_actions; i++)
-		if (t->actions[i].entry && t->actions[i].at > start)
+		if (t->actions[i].entry && t->actions[i].what != GN_ACTION_LOAD && t->actions[i].at > start)
 			end = GN_MIN(end, t->actions[i].at);
 	for (uint32_t i = 0; i < t->n_commands; i++)
 		if (t->commands[i].at > start)

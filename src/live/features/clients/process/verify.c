@@ -297,7 +297,8 @@ static void write_controls(struct gn_read_back *b)
 {
 	struct gn_client *c = b->c;
 	const gn_time deadline = gn_now() + GN_MIN(c->plan->timeout, b->plan->timeout);
-	const uint32_t first = c->extra.n ? GN_FIRST_EXTRA_WRITE + (uint32_t)c->extra.n : c->sent;
+	const uint32_t first =
+		c->extra.n || c->load.n ? GN_FIRST_EXTRA_WRITE + (uint32_t)c->extra.n : c->sent;
 
 	b->write_attempts++;
 	for (uint32_t i = 0; i < CONTROL_WRITES; i++) {

@@ -44,6 +44,7 @@ gn_time gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const st
 	*v = (struct gn_named_text){ "OLD", op->old };
 	op->started = gn_now();
 	gn_exchange_start(x, op->variables.all, deadline, (uintptr_t)op);
+	op->variables.all[1].text = ""; /* $PADDING does not last until the reply */
 	return op->started;
 }
 
@@ -89,8 +90,10 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 	gn_rand_init(&rand, w->c->o->topology->seed, GN_RAND_WORKLOAD,
 		     (uint64_t)w->c->o->instance << 32 | number);
 	op.key = draw_key(&rand, w->plan->keys);
-	op.function = number >= GN_FIRST_EXTRA_WRITE ? GN_OP_ADD : draw_function(w, number);
-	if (!number && plans[GN_OP_READ].weight) /* this reveals data from before the run */
+	/* More reads of a set that also grows faster would multiply the work twice. */
+	op.function =
+		number >= GN_FIRST_SURPLUS && plans[GN_OP_ADD].weight ? GN_OP_ADD : draw_function(w, number);
+	if (!w->c->has_sent && plans[GN_OP_READ].weight) /* this reveals data from before the run */
 		op.function = GN_OP_READ;
 	if (op.function == GN_OP_CAS && !*w->seen[op.key].latest)
 		op.function = plans[GN_OP_WRITE].weight ? GN_OP_WRITE : GN_OP_READ;
