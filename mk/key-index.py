@@ -47,8 +47,8 @@ PAGES = {
     "nodes.routes": "ethernet.5",
     "nodes.start": "programs.5",
     "nodes.state": "programs.5 clients.5",
-    "retest": "hunt.7",
     "operations": "schedule.5",
+    "retest": "hunt.7",
     "schedule": "schedule.5 links.5",
 }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 
 // A replicated list on hashicorp/raft. On port 80, POST appends its body and GET returns the local copy.
+// The paths /demote, /promote, /transfer and /snapshot serve ../raft-operations.yaml.
 // It takes its address and its peers from the environment of a gossipnet node.
 package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"io"
 	"log"
@@ -26,8 +26,6 @@ const timeout = 500 * time.Millisecond
 
 var logLevel = flag.String("log-level", "info", "trace, debug, info, warn or error")
 
-var errNoSnapshots = errors.New("the list keeps its whole log")
-
 type list struct {
 	sync.Mutex
 	lines []byte
@@ -46,8 +44,29 @@ func (l *list) read() []byte {
 	return l.lines
 }
 
-func (l *list) Snapshot() (raft.FSMSnapshot, error) { return nil, errNoSnapshots }
-func (l *list) Restore(io.ReadCloser) error         { return errNoSnapshots }
+func (l *list) Snapshot() (raft.FSMSnapshot, error) { return snapshot(l.read()), nil }
+
+func (l *list) Restore(source io.ReadCloser) error {
+	lines, err := io.ReadAll(source)
+	if err == nil {
+		l.Lock()
+		defer l.Unlock()
+		l.lines = lines
+	}
+	return err
+}
+
+type snapshot []byte
+
+func (s snapshot) Release() {}
+
+func (s snapshot) Persist(sink raft.SnapshotSink) error {
+	if _, err := sink.Write(s); err != nil {
+		sink.Cancel()
+		return err
+	}
+	return sink.Close()
+}
 
 // A log whose writes fail if they take too long. Otherwise, a leader with a stalled disk would never step down:
 // https://github.com/hashicorp/raft/issues/503
@@ -101,7 +120,9 @@ func start(data *list, inFlight int) *raft.Raft {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(os.Getenv("IP"))
 	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = timeout, timeout, timeout
-	config.SnapshotThreshold = math.MaxUint64
+	config.SnapshotThreshold = math.MaxUint64 // only on request
+	config.TrailingLogs = 32
+	config.ShutdownOnRemove = false // or a leader that is demoted would stop
 	config.LogLevel = *logLevel
 	store, err := bolt.NewBoltStore("/var/lib/raft.db")
 	check(err)
@@ -113,7 +134,8 @@ func start(data *list, inFlight int) *raft.Raft {
 		cluster.Servers = append(cluster.Servers,
 			raft.Server{ID: raft.ServerID(ip), Address: raft.ServerAddress(ip + ":7000")})
 	}
-	snapshots := raft.NewDiscardSnapshotStore()
+	snapshots, err := raft.NewFileSnapshotStore("/var/lib", 2, os.Stderr)
+	check(err)
 	err = raft.BootstrapCluster(config, store, store, snapshots, transport, cluster)
 	if err != raft.ErrCantBootstrap {
 		check(err)
@@ -126,6 +148,16 @@ func start(data *list, inFlight int) *raft.Raft {
 	node, err := raft.NewRaft(config, data, entries, store, snapshots, transport)
 	check(err)
 	return node
+}
+
+// offer serves an operation on the member that the parameter "id" names.
+func offer(path string, operation func(raft.ServerID, raft.ServerAddress) raft.Future) {
+	http.HandleFunc(path, func(reply http.ResponseWriter, request *http.Request) {
+		ip := request.FormValue("id")
+		if err := operation(raft.ServerID(ip), raft.ServerAddress(ip+":7000")).Error(); err != nil {
+			http.Error(reply, err.Error(), http.StatusServiceUnavailable)
+		}
+	})
 }
 
 func main() {
@@ -149,6 +181,14 @@ func main() {
 			http.Error(reply, err.Error(), http.StatusServiceUnavailable)
 		}
 	})
+	offer("/demote", func(id raft.ServerID, _ raft.ServerAddress) raft.Future {
+		return node.DemoteVoter(id, 0, timeout)
+	})
+	offer("/promote", func(id raft.ServerID, address raft.ServerAddress) raft.Future {
+		return node.AddVoter(id, address, 0, timeout)
+	})
+	offer("/transfer", node.LeadershipTransferToServer)
+	offer("/snapshot", func(raft.ServerID, raft.ServerAddress) raft.Future { return node.Snapshot() })
 	log.Fatal(http.ListenAndServe(":80", nil))
 }
 
