@@ -36,7 +36,7 @@ TOOLS = Path(os.environ.get("GN_TOOLS") or Path(__file__).resolve().parents[2] /
 # written without brackets. @ stands for "KEY: VALUE,". ~ and # stand for a name prefix and a number that are
 # unique in the run. "look" is a command that ends the schedule in the node ~a, and "then" has
 # entries that follow it. "sql" replaces the usual observations, and "+SECTION" extends a list.
-LISTS = ("nodes", "links", "generate", "schedule", "events", "checks", "clients")
+LISTS = ("nodes", "links", "generate", "schedule", "events", "checks", "clients", "operations")
 PAIR = "nodes: {name: ~a}, {name: ~b}\nlinks: {between: [~a, ~b]}"
 ADDRESSED = "links: {between: [~a, ~b], a: {ip: 10.#.0.1/24}, b: {ip: 10.#.0.2/24}}"
 ROUTERS = "nodes: {name: ~a, forwards: true}, {name: ~b, forwards: true}\n" + ADDRESSED
@@ -257,6 +257,19 @@ add("containers", "schedule.", "nodes: {name: ~b, expect: any, command: exit}, "
     "\nschedule: {@ roll: ~a, settle: 0s}", image="'docker-archive:b.tar'")
 add("alone", "schedule.", "nodes: {name: n, count: 2, command: sleep 999}, {name: s, kind: switch}"
     "\nduration: 3s\nschedule: {@ roll: n}\nsql: SELECT count(*) FROM fault", settle=("0s", "1h"))
+OWN = ("sql: SELECT name, line FROM output JOIN node ON id = node WHERE name GLOB :names ORDER BY 1, 2\n"
+       "operations: %s\nschedule: {%s}")
+ONCE = "operation: ~o, node: ~a"
+add("host", "operations.", OWN % ("{@ name: ~o, node: ~a}", ONCE), run=("echo a", "echo b"))
+add("host", "operations.", OWN % ("{@ name: ~o, node: ~a, run: sleep 0.2}", ONCE), timeout="1ms")
+add("host", "operations.", OWN % ("{@ name: ~o, node: ~a, run: exit}", ONCE + ", for: 1ms"),
+    undo=("echo a", "echo b"))
+add("host", "operations.", OWN % ("{node: ~a, run: echo a, @ node: ~a, run: echo b}", ONCE),
+    name=("~o}, {name: ~p", "~p}, {name: ~o"))
+add("alone", "operations.", "sql: SELECT count(*) FROM fault\noperations: {@ name: o, run: exit}"
+    "\nduration: 1s\nschedule: {operation: o, node: {random: n, count: 2}}", node=("n", "n1"))
+add("host", "schedule.", OWN % ("{name: ~o, node: ~a, run: echo a}, {name: ~p, node: ~a, run: echo b}",
+                                "@ node: ~a"), operation=("~o", "~p"))
 TRAPS = 'for s in HUP INT; do trap "echo $s >/tmp/x; sleep 999" $s; done'
 add("host", "schedule.", PROGRAM.replace("@", "") % TRAPS
     + "\nschedule: {@ node: ~a}, {node: ~a, run: grep . /tmp/x, within: 60s}", signal=("HUP", "INT"))
@@ -398,6 +411,11 @@ add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, timeout: 60s, %s}"
     every=("1s", "500ms"), start="800ms", until="200ms", stall="1s", expect="other")
 add("clients", "clients.", REQUESTS + "{@ name: ~k, node: ~a, every: 1s, command: sleep 1}",
     timeout=("60s", "1ms"))
+LOAD = (REQUESTS + "{name: ~k, node: ~a, every: 500ms, timeout: 60s, command: test $PADDING = AAAA}, "
+        "{name: ~l, node: ~a, every: 1s, timeout: 60s, command: exit}\nschedule: {@ at: 0s, %s}")
+add("clients", "schedule.", LOAD % "client: ~k", load=("100%", "50%"))
+add("clients", "schedule.", LOAD % "load: 0%", client=("~k", "~l"))
+add("clients", "schedule.", LOAD % "client: ~k, load: 100%", value_size="1k")
 add("clients", "clients.", CLIENT % "@", command=("exit 0", "exit 1"))
 add("clients", "clients.", CLIENT % "@", driver=("sh driver ok", "sh driver fail"))
 add("clients", "clients.verify.", CLIENT % "driver: sh driver ok, verify: {@ timeout: 2s},",

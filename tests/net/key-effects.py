@@ -201,6 +201,13 @@ CASES += [
     ("schedule.wipe", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "restart: n2",
      None, "true"),
 ]
+LOAD = "gossip: {}\nclients: [{name: k, node: n1, command: echo $PADDING}]\n" + ENTRY
+CASES += [("schedule.load", LOAD % "for: 1ms", "50%", "200%"),
+          ("schedule.client", LOAD % "load: 0%", None, "k"),
+          ("schedule.value_size", LOAD % "load: 200%", None, "1k"),
+          ("operations", "operations: @", None, "[{name: a, node: n1, run: date}]"),
+          ("schedule.operation", "operations: [{name: a, node: n1, run: date}]\n" + ENTRY % "node: n1",
+           None, "a")]
 CASES += [("nodes." + key, NODE, None, value)
           for key, value in dict(hostname="h", domainname="d", aliases="[a]", hosts="{a: 10.0.0.9}",
                                  resolv_conf="[search a]").items()]
