@@ -68,6 +68,7 @@ same "a pause is no evidence" "$(grades hidden "$pause, {at: 2500ms, pause: a, f
 	'passed passed unjudged unjudged'
 same "and does not join two outages" "$(grades two "$pause, {at: 1750ms, kill: a, for: 1s},
 	{at: 4900ms, kill: a, for: 300ms}")" 'passed passed unjudged unjudged'
+same "in the estimates either" "$(sql two/run.db 'SELECT count(*), max(until_ns - t_ns) < 1e9 FROM outage')" '2|1'
 has "an outage at a low load" "$(grades low '{at: 1s, load: 30%}, {at: 2s, kill: a, for: 3s}')" '^passed passed failed'
 
 refuses() { has "refuses $1" "$(gn validate verify.yaml --set "schedule=[$1]" "${@:3}" 2>&1)" "$2"; }
