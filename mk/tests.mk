@@ -101,7 +101,7 @@ endif
 FUZZ_SECONDS ?= 60
 FUZZERS  := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/*.c)))
 FUZZ_OBJ := $(patsubst %.c,build/fuzz/%.o,src/store/capture/packet_text.c src/store/capture/pcapng.c \
-	src/live/uml/inputs.c \
+	src/live/uml/inputs.c src/live/features/behavior/assertion.c src/live/features/behavior/counters.c \
 	src/report/export/miminet_label.c src/remote/job/outcome_json.c src/live/shaper/frame.c \
 	src/live/node/exchange/resp.c src/image/config.c src/image/manifest.c \
 	src/live/shaper/address_keys.c src/live/features/usage/flows.c src/live/features/usage/tcp_events.c \

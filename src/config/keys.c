@@ -839,6 +839,8 @@ static const struct gn_key topology_keys[] = {
 	{ "start_date", "date at which the clock starts in virtual time: now, or a date in UTC such as 2027-03-01 or "
 	  "2027-03-01T12:00:00Z", GN_TYPE_STRING, FIELD(gn_raw_topology, start_date), .min = 1, .max = 64,
 	  .default_note = "2030-01-01", .synonyms = "date start_time epoch", .support = &no_dates },
+	{ "observe", "record the programs' file operations and coverage counters", GN_TYPE_BOOL,
+	  FIELD(gn_raw_topology, observe), .max = 1, .value = "false", .synonyms = "coverage", .support = &no_dates },
 	{ "real_time_limit", "real time after which a run in virtual time fails", GN_TYPE_DURATION,
 	  FIELD(gn_raw_topology, real_time_limit), .min = GN_SEC, .max = GN_RUN_MAX,
 	  .default_note = "from a minute to an hour, depending on the duration and the nodes", .synonyms = "time_limit",

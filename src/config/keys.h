@@ -302,7 +302,7 @@ struct gn_raw_user_operation {
 
 struct gn_raw_topology {
 	struct gn_raw raw;
-	struct gn_field start_date, real_time_limit;
+	struct gn_field start_date, real_time_limit, observe;
 	struct gn_field resource_interval, port_names, ports_from;
 	struct gn_field folder; /* working directory of scheduled commands */
 	struct gn_field clients, compose, regions, hunt, retest, operations;

@@ -110,7 +110,8 @@ static int apply_to_records(sqlite3 *db, const struct gn_check *c, enum gn_stand
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
 	int r = 0;
 
-	if (standard == GN_AS_WRITTEN && gn_run_meta_is(db, "ended_by", "failure"))
+	if (standard == GN_AS_WRITTEN && gn_run_meta_is(db, "ended_by", "failure") &&
+	    !gn_run_meta_is(db, "failure", "assertion"))
 		gn_note(&e->doubt, "the run failed");
 	if (gaps->n)
 		r = gn_recorded_faults_read(db, &f, err)

@@ -113,7 +113,9 @@ int gn_replay_bisect(const struct gn_original *original, const struct gn_run_fai
 {
 	struct bisection b = { original, failure, runs, .out = out };
 	/* The witness of a check can precede its cause, as the acknowledgment of a lost write does. */
-	const gn_time end = failure->kind == GN_FAILED_PROGRAM ? failure->at : failure->end;
+	const gn_time end = failure->kind == GN_FAILED_PROGRAM || failure->kind == GN_FAILED_ASSERTION
+				    ? failure->at
+				    : failure->end;
 	gn_time from = end;
 	int r = is_inevitable(&b, 0, err);
 

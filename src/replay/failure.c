@@ -9,9 +9,11 @@
 #include "metrics/derive.h"
 #include "report/explain/steps.h"
 #include "store/directory.h"
+#include "store/tables.h"
 #include "util/printable.h"
 
-#define CRASHES "crash AS c WHERE kind IN ('unexpected', 'stopping')"
+#define VIOLATIONS "SELECT message FROM assertion WHERE " GN_VIOLATED_SQL
+#define CRASHES	   "crash AS c WHERE kind IN ('unexpected', 'stopping')"
 /* The last words of a program are among the lines that it has written within 0.1 s of its crash. */
 #define LAST_LINES "output AS o, " CRASHES " AND o.node = c.node AND abs(o.t_ns - c.t_ns) < 1e8"
 
@@ -97,9 +99,11 @@ static void read_crash(sqlite3 *db, struct gn_run_failure *f)
 int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_err *err)
 {
 	static const char finding[] =
-		"SELECT metric, iif(metric = 'crash', reason, lower(substr(property, 1, 1)) || substr(property, 2)"
+		"SELECT metric, iif(metric IN ('crash', 'assertion'), reason,"
+		" lower(substr(property, 1, 1)) || substr(property, 2)"
 		" || ifnull(': ' || reason, '')), iif(metric = 'command',"
-		" (SELECT text FROM command WHERE rowid = subject), name) FROM finding";
+		" (SELECT text FROM command WHERE rowid = subject),"
+		" iif(metric = 'assertion', (" VIOLATIONS " ORDER BY rowid), name)) FROM finding";
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	const int r = gn_result_open(dir, &db, err) ?: gn_run_derive_missing(db, err) ?: gn_explain_choose_finding(db, err);
 
@@ -118,10 +122,11 @@ int gn_run_failure_read(const char *dir, struct gn_run_failure *ret, struct gn_e
 		ret->has_witness = true;
 	}
 	GN_EACH_OPTIONAL_ROW (q, db, finding, GN_NO_ARGS) {
-		ret->kind = !strcmp(gn_db_string(q, 0), "command") ? GN_FAILED_COMMAND
-			    : strcmp(gn_db_string(q, 0), "crash")  ? GN_FAILED_CHECK
-			    : ret->has_witness			   ? GN_FAILED_PROGRAM
-								   : GN_FAILED_RUN;
+		ret->kind = !strcmp(gn_db_string(q, 0), "command")     ? GN_FAILED_COMMAND
+			    : !strcmp(gn_db_string(q, 0), "assertion") ? GN_FAILED_ASSERTION
+			    : strcmp(gn_db_string(q, 0), "crash")      ? GN_FAILED_CHECK
+			    : ret->has_witness			       ? GN_FAILED_PROGRAM
+								       : GN_FAILED_RUN;
 		gn_fail(&ret->text, 0, "%s", gn_db_string(q, 1));
 		gn_fail(&ret->name, 0, "%s", gn_db_string(q, 2));
 	}
@@ -164,6 +169,10 @@ int gn_run_failure_recurs(const struct gn_run_failure *f, const char *dir, struc
 		return r ?: GN_FAILURE_GONE;
 	if (f->kind == GN_FAILED_PROGRAM)
 		return (int)find_crash(db, common_stack(dir), f);
+	if (f->kind == GN_FAILED_ASSERTION)
+		return gn_db_number(db, "SELECT ? IN (" VIOLATIONS ")", GN_ROW(gn_text(f->name.text)))
+			       ? GN_FAILURE_RECURS
+			       : GN_FAILURE_GONE;
 	if (f->kind == GN_FAILED_RUN)
 		return kind_of_reason(db) == f->words ? GN_FAILURE_RECURS : GN_FAILURE_GONE;
 	GN_EACH_ROW (q, db,

@@ -6,9 +6,16 @@
 #include "util/time.h"
 
 struct gn_run_failure {
-	enum { GN_FAILED_NOTHING, GN_FAILED_CHECK, GN_FAILED_COMMAND, GN_FAILED_PROGRAM, GN_FAILED_RUN } kind;
+	enum {
+		GN_FAILED_NOTHING,
+		GN_FAILED_CHECK,
+		GN_FAILED_COMMAND,
+		GN_FAILED_PROGRAM,
+		GN_FAILED_RUN,
+		GN_FAILED_ASSERTION
+	} kind;
 	struct gn_err text; /* printable */
-	/* The title of the check, the text of the command, or the status of the program. */
+	/* The title of the check, the text of the command or assertion, or the status of the program. */
 	struct gn_err name;
 	int64_t words;	/* the kind of the program's last words, or of the reason why the run failed; or 0 */
 	uint64_t stack; /* a hash of the functions in its core file, or 0 */

@@ -26,6 +26,8 @@ enum facts {
  * takes the bare columns from the row with the maximum.
  */
 static const char *const alarms[] = {
+	"SELECT 'An assertion failed: ' || value || '.' FROM meta WHERE key = 'violated_assertion'",
+
 	"SELECT printf('%,d of %,d acknowledged writes were lost', sum(lost), sum(acknowledged))"
 	" || iif(sum(unverified) > 0, printf('; %,d could not be read back.', sum(unverified)), '.')"
 	" FROM durability WHERE lost IS NOT NULL HAVING sum(lost) > 0",
@@ -39,7 +41,8 @@ static const char *const alarms[] = {
 	" ORDER BY property != 'no_lost_writes', min(rowid)",
 
 	"SELECT iif(key = 'failure_reason', 'The run failed: ', 'A program crashed: ') || value || '.' FROM meta"
-	" WHERE key IN ('failure_reason', 'restarted_crash') ORDER BY key LIMIT 1",
+	" WHERE key IN ('failure_reason', 'restarted_crash')"
+	" AND value NOT GLOB 'node * violated the assertion *' ORDER BY key LIMIT 1",
 
 	"SELECT printf('The program of %s crashed at %s%s.', target, duration(min(t_ns)),"
 	" iif(count(*) > 1, ', the first of ' || count(*) || ' crashes', '')) FROM action"
@@ -205,7 +208,7 @@ static void ending(sqlite3 *db, bool live, struct gn_json *j)
 	const bool known = gn_run_meta(db, "verdict", text, sizeof(text));
 
 	gn_run_meta(db, "ended_by", ended_by, sizeof(ended_by));
-	if (!strcmp(ended_by, "failure"))
+	if (!strcmp(ended_by, "failure") && !gn_run_meta_is(db, "failure", "assertion"))
 		add_sentence(j, gn_strdup("The run failed; these results are partial."));
 	else if (!strcmp(ended_by, "interrupt"))
 		add_sentence(j, gn_strdup("The run was interrupted; these results are partial."));

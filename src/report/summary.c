@@ -402,7 +402,7 @@ static void print_ending(FILE *f, sqlite3 *db)
 		fputs("warning: the run was killed or is still running; "
 		      "these results are partial\n",
 		      f);
-	else if (!strcmp(ended_by, "failure"))
+	else if (!strcmp(ended_by, "failure") && !gn_run_meta_is(db, "failure", "assertion"))
 		fputs("warning: the run failed; these results are partial\n", f);
 	else if (!strcmp(ended_by, "interrupt"))
 		fputs("the run was interrupted before its end\n", f);
@@ -420,8 +420,9 @@ static void print_uninformed(FILE *f, sqlite3 *db, const struct gn_spreads *t)
 static int print_opening(sqlite3 *db, const struct gn_grades *grades, FILE *f, struct gn_err *err)
 {
 	/* The checks of a failed run are unjudged, unless one of them has failed too. */
-	const bool leads_with_failure =
-		gn_run_meta_is(db, "failure_reason", NULL) && grades->passed + grades->unjudged == grades->n;
+	const bool leads_with_failure = gn_run_meta_is(db, "violated_assertion", NULL) ||
+					(gn_run_meta_is(db, "failure_reason", NULL) &&
+					 grades->passed + grades->unjudged == grades->n);
 	int r = leads_with_failure ? gn_worst_fact_print(db, f, err) : 0;
 
 	if (grades->n)

@@ -88,6 +88,8 @@ static const struct kind {
 	[GN_GAP_SEPARATE_STORES] = { .name = "separate stores", GN_UNCONNECTED ", so each store is checked alone",
 		GN_HISTORY_REMEDY },
 	[GN_GAP_FAILED_AUDIT] = { .name = "failed audit", .remedy = GN_AUDIT_REMEDY },
+	[GN_GAP_UNREAD_ASSERTION] = { .name = "unread assertion", .remedy = "see gossipnet-behavior(7)" },
+	[GN_GAP_UNOBSERVED] = { .name = "unobserved behavior", .remedy = "see gossipnet-behavior(7)" },
 	[GN_GAP_UNREADY_SERVICE] = { "unready service", NULL,
 		"give the servers the key \"ready\", or the client the key \"start\"", .causes = GN_SCOPE_TIMING },
 	[GN_GAP_PRESUMED_ERROR] = { "presumed error", NULL, add_expect, .causes = GN_SCOPE_PROGRESS },

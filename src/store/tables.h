@@ -165,8 +165,17 @@
 	      INTEGER(target), TEXT(outcome)) \
 	TABLE(AUDIT, "audit", ABORT, NULL, INTEGER(client), TEXT(stage), TIME(t_ns), DURATION(latency_ns), \
 	      INTEGER(target), TEXT(outcome), TEXT(detail), DURATION(connect_ns), TEXT(operation)) \
-	TABLE(READ_BACK, "read_back", ABORT, NULL, INTEGER(client), INTEGER(target), INTEGER(missing))
+	TABLE(READ_BACK, "read_back", ABORT, NULL, INTEGER(client), INTEGER(target), INTEGER(missing)) \
+	TABLE(ASSERTION, "assertion", ABORT, NULL, INTEGER(node), TIME(t_ns), TEXT(kind), TEXT(message), \
+	      INTEGER(hit), INTEGER(condition), TEXT(location), TEXT(details)) \
+	TABLE(FILE_OPERATION, "file_operation", ABORT, NULL, INTEGER(node), TIME(t_ns), TEXT(what), \
+	      TEXT(path)) \
+	TABLE(CODE_COVERAGE, "code_coverage", ABORT, NULL, INTEGER(node), TIME(t_ns), TEXT(executable), \
+	      INTEGER(total), TEXT(reached))
 /* clang-format on */
+
+/* The condition for the rows of the table `assertion` that fail a run. */
+#define GN_VIOLATED_SQL "(hit AND (kind = 'unreachable' OR (kind GLOB 'always*' AND NOT condition)))"
 
 #define GN_TABLE_CONSTANT(constant, ...) GN_TABLE_##constant,
 enum gn_db_table { GN_TABLES(GN_TABLE_CONSTANT) GN_N_TABLES };

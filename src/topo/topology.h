@@ -313,6 +313,7 @@ struct gn_topology {
 	time_t start_date;	/* in virtual time; 0 for the default */
 	gn_dur real_time_limit; /* likewise */
 	bool until_informed;	/* end when every event has reached every member */
+	bool observes;		/* record file operations and coverage counters */
 	bool until_done;	/* end when the schedule is complete */
 	bool until_command;	/* end when the test command exits */
 	bool stays_up; /* with until_done: also wait for all programs, unless the user ends the run */

@@ -512,6 +512,7 @@ UNTRIED |= {f"clients.{name}sql" for name in ("", "verify.", "read.", "write.", 
 UNTRIED |= {"clients.postgres." + key for key in ("host", "port", "user", "database", "password", "connect",
                                                   "connections", "setup", "setup_timeout")}
 UNTRIED.add("compose")  # compose-clusters.sh runs a topology with this key
+UNTRIED |= {"observe"}  # behavior.sh tests it
 UNTRIED |= {"start_date", "real_time_limit"}  # waits.sh and hangs.sh in tests/virtual test them
 for name, template in SHAPED.items():
     for key, text, before, after in SHAPING:

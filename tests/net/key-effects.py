@@ -52,7 +52,7 @@ TOP = [("name", "t", "u"), ("seed", 1, 2), ("duration", "1s", "2s"), ("until", N
        ("lan", None, "ethernet"), ("routing", None, "manual"), ("strict", None, "false"),
        ("tuned", None, "false"), ("folder", None, "/"), ("checks", None, "[{node: n1, reaches: n2}]")]
 TOP += [("resource_interval", None, "2s"), ("port_names", None, "{80: web}"), ("ports_from", None, "n1")]
-TOP += [("start_date", None, "2027-03-01"), ("real_time_limit", None, "5m")]
+TOP += [("start_date", None, "2027-03-01"), ("real_time_limit", None, "5m"), ("observe", None, "true")]
 TOP += [("clients", None, "[{name: c, node: n1, http: 'http://n2'}]")]
 CASES = [(key, key + ": @", a, b) for key, a, b in TOP]
 CASES += [

@@ -175,6 +175,12 @@ int gn_rows_receive(struct gn_row_receiver *receiver, const struct gn_agent_cloc
 		convert_times(&row, clocks, machine);
 		if (row.table == GN_TABLE_META && row.texts[0] && row.values[1].type == GN_VALUE_INTEGER)
 			combine(receiver, row.texts[0], &row.values[1].integer);
+		if (row.table == GN_TABLE_META && row.texts[0] &&
+		    !strcmp(row.texts[0], "violated_assertion")) {
+			if (receiver->has_violation)
+				continue;
+			receiver->has_violation = true;
+		}
 		gn_store_row(store, row.table, (struct gn_row){ row.values, row.n });
 	}
 	return 0;

@@ -24,6 +24,7 @@ struct gn_row_receiver {
 		char key[48];
 		int64_t value;
 	} numbers[16];				  /* of the table `meta`, which several agents report */
+	bool has_violation;			  /* only the first one to arrive is kept */
 	struct gn_buffer pieces[GN_MACHINES_MAX]; /* of a long text; empty between rows */
 };
 

@@ -9,7 +9,8 @@
 	X(clock)	\
 	X(disk)		\
 	X(intercept)	/* what clock and disk faults share */ \
-	X(containers)	/* after the disks and the settings, which containers mount */ \
+	X(behavior)	\
+	X(containers)	/* after the disks, the inboxes and the settings, which containers mount */ \
 	X(mount_points)	\
 	X(clients)	\
 	X(capture)	/* after the preparation of the clients, which a capture omits */ \

@@ -208,7 +208,8 @@ bool gn_leads_to_mount(const struct gn_program *program, const char *path)
 		if (gn_is_below(realpath(*writable, real) ?: *writable, path))
 			return true;
 	return gn_is_below(program->directory, path) || gn_is_below(GN_PROGRAM_OWN_BIN "/gossipnet", path) ||
-	       gn_is_below(GN_INTERCEPT_DIR, path) || (program->disk && !strcmp(path, GN_PROGRAM_HOME));
+	       gn_is_below(GN_INTERCEPT_DIR, path) || gn_is_below(GN_PROGRAM_INBOX, path) ||
+	       (program->disk && !strcmp(path, GN_PROGRAM_HOME));
 }
 
 bool gn_may_write_etc(const struct gn_program *program)
@@ -310,6 +311,16 @@ static int mount_self(int self, const struct gn_program_user *u, struct gn_err *
 	const int r = fd < 0 ? -errno : gn_mount_attach(self, path);
 
 	return r < 0 ? gn_fail(err, r, "cannot mount %s in the node: %s", path, strerror(-r)) : 0;
+}
+
+static int mount_inbox(const char *node, const struct gn_program_user *u, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int tree = gn_shm_clone_inbox(node);
+
+	gn_make_parent_dirs_for(GN_PROGRAM_INBOX "/", u);
+	const int r = tree < 0 ? tree : gn_mount_attach(tree, GN_PROGRAM_INBOX);
+
+	return r < 0 ? gn_fail(err, r, "cannot mount %s: %s", GN_PROGRAM_INBOX, strerror(-r)) : 0;
 }
 
 /* Make the host file system read-only, then mount the node's private directories. */
@@ -445,6 +456,8 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 		r = gn_program_files_mount(program, &mounts.files, err);
 	if (r == 0)
 		r = mount_private_dirs(&mounts, gn_node_work_dir(t, node), u, err);
+	if (r == 0 && t->nodes[node].program)
+		r = mount_inbox(t->nodes[node].name, u, err);
 	for (size_t i = 0; r == 0 && program->writable[i]; i++) {
 		r = gn_mount_attach(mounts.writable[i], program->writable[i]);
 		if (r < 0)

@@ -119,3 +119,10 @@ int gn_shm_clone(int dir, const char *path)
 		return -errno;
 	return gn_steal_fd(&tree);
 }
+
+int gn_shm_clone_inbox(const char *node)
+{
+	GN_CLEANUP(gn_free_p) char *path = gn_format(GN_INBOX_IN_SHM, node);
+
+	return gn_shm_clone(shm.top, path);
+}

@@ -14,6 +14,16 @@
 /* The format of the path of a node's real disk in gn_shm_top(). No node name starts with a dot. */
 #define GN_DISK_MOUNT_POINT ".%s"
 
+/* Likewise for the inbox of a node with a program (live/features/behavior/inbox.c), and its mount points. */
+#define GN_INBOX_IN_SHM	    "..%s"
+#define GN_PROGRAM_INBOX    "/run/gossipnet-inbox"
+#define GN_CONTAINER_INBOX  "/dev/gossipnet-inbox"
+#define GN_INBOX_SDK_FILE   "local.jsonl"
+#define GN_INBOX_OPERATIONS "file-operations" /* lines of the supervisor: "WHAT PATH", or "missed" */
+
+/* Like gn_shm_clone(), for the inbox of @node. */
+int gn_shm_clone_inbox(const char *node);
+
 /* Create the file system in the main process, unless that has one. Call gn_shm_close() even after a failure.
  */
 int gn_shm_create(struct gn_err *err);

@@ -31,6 +31,8 @@ enum gn_ending { GN_ENDED_DURATION, GN_ENDED_INFORMED, GN_ENDED_DONE, GN_ENDED_I
  * `meta` stores the name of the highest one. */
 enum gn_failure {
 	GN_FAILURE_NONE,
+	/* a program violated an assertion, and the run is complete */
+	GN_FAILURE_ASSERTION,
 	GN_FAILURE_SCHEDULE, /* an entry found no node, or did not cause the crash that it expects */
 	GN_FAILURE_SUPPORT,  /* a daemon, client or supervisor failed, or a dependency was not met */
 	GN_FAILURE_ERROR,    /* an error ended the run early */

@@ -12,8 +12,8 @@
 #include "store/store.h"
 #include "util/version.h"
 
-const char *const gn_failure_names[GN_FAILURES] = { "",	     "schedule", "support", "error",
-						    "crash", "disk",	 "machine", "memory" };
+const char *const gn_failure_names[GN_FAILURES] = { "",	     "assertion", "schedule", "support", "error",
+						    "crash", "disk",	  "machine",  "memory" };
 
 static void write_build_times(struct emulation *e)
 {

@@ -98,8 +98,10 @@ static bool runs(const struct gn_node_process *p)
 	return p->pid && !p->ending;
 }
 
-static void send_signal(const struct gn_node_process *p, uint32_t node, int signal)
+static void send_signal(const struct gn_nodes *n, const struct gn_node_process *p, uint32_t node, int signal)
 {
+	if (n->before_signal && p->type->own_pids)
+		n->before_signal(n->context, node, signal);
 	p->type->signal(p->common, node, p->pid, signal);
 	if (signal == SIGKILL)
 		hasten_exit(p);
@@ -124,7 +126,7 @@ static bool end(struct gn_nodes *n, uint32_t node, int signal)
 		const bool has_files = p->type->own_pids && !n->topology->nodes[node].program->container;
 		const int mounts = has_files ? open_mounts(p->pid) : -1;
 
-		send_signal(p, node, signal);
+		send_signal(n, p, node, signal);
 		if (mounts >= 0) {
 			gn_close_p(&p->mounts);
 			p->mounts = mounts;
@@ -145,7 +147,7 @@ void gn_nodes_kill_leaving(struct gn_nodes *n, uint32_t node)
 	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
 		if (!p->pid || !p->ending)
 			continue;
-		send_signal(p, node, SIGKILL);
+		send_signal(n, p, node, SIGKILL);
 		p->paused = false;
 	}
 }
@@ -162,7 +164,7 @@ bool gn_nodes_pause(struct gn_nodes *n, uint32_t node)
 	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
 		if (!runs(p) || p->paused)
 			continue;
-		send_signal(p, node, SIGSTOP);
+		send_signal(n, p, node, SIGSTOP);
 		any = p->paused = true;
 	}
 	return any;
@@ -175,7 +177,7 @@ bool gn_nodes_resume(struct gn_nodes *n, uint32_t node)
 	for (struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
 		if (!p->pid || !p->paused)
 			continue;
-		send_signal(p, node, SIGCONT);
+		send_signal(n, p, node, SIGCONT);
 		p->paused = false;
 		any = true;
 	}
@@ -216,7 +218,7 @@ static void finish(struct gn_nodes *n, uint32_t node, struct gn_node_process *p)
 
 	while (p->pid && waitpid(p->pid, NULL, WNOHANG) != p->pid) {
 		if (!killed && (p->paused || gn_now() > deadline)) {
-			send_signal(p, node, SIGKILL);
+			send_signal(n, p, node, SIGKILL);
 			killed = true;
 		}
 		poll(NULL, 0, 1);

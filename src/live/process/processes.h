@@ -63,6 +63,9 @@ struct gn_nodes {
 	uint32_t ready;
 	uint32_t last_found; /* the node whose process was reaped last */
 	struct gn_fork_server fork_servers[GN_PROCESS_TYPES_MAX];
+	/* Unless NULL, this is called before a fault sends @signal to the supervisor of @node. */
+	void (*before_signal)(void *context, uint32_t node, int signal);
+	void *context;
 };
 
 /*

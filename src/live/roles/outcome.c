@@ -26,6 +26,7 @@ static int write_junit(const void *context, FILE *out, struct gn_err *err)
 	int r = s->run->has_database ? gn_result_open(s->run->dir.path, &db, err) : 0;
 	struct gn_junit junit;
 	struct gn_string gaps;
+	struct gn_err why;
 
 	gn_string_begin(&gaps);
 	if (db) {
@@ -37,6 +38,8 @@ static int write_junit(const void *context, FILE *out, struct gn_err *err)
 	gn_junit_begin(&junit, s->run->topology->name);
 	junit.warnings = warnings;
 	gn_junit_add(&junit, "the run succeeds", s->failure, NULL, NULL);
+	if (db && gn_run_meta(db, "violated_assertion", why.text, sizeof(why.text)))
+		gn_junit_add(&junit, "no assertion is violated", why.text, NULL, NULL);
 	gn_grades_add_cases(&grades, &junit);
 	gn_junit_finish(&junit, "gossipnet run", s->spent, s->run->dir.path, out);
 	return r;

@@ -3,16 +3,20 @@
  */
 #include "report/explain/steps.h"
 #include "store/actions.h"
+#include "store/tables.h"
 
 /* clang-format off */
 #define META(key) "(SELECT value FROM meta WHERE key = '" key "')"
 
-/* The failure that a hunt has named comes first, and then wrong data, a crash, other checks and a command. */
+/* The failure that a hunt has named comes first, and then an assertion, wrong data, a crash, other checks
+ * and a command. */
 static const char finding[] =
 	"DROP TABLE IF EXISTS temp.finding; CREATE TEMP TABLE finding AS WITH failure AS ("
 	" SELECT title AS name, 'The check \"' || title || '\" failed' AS property, reason, metric, subject,"
 	"  wrong_data AS proof, iif(wrong_data, 0, 2) AS place, id FROM " GN_GRADES_SQL " LEFT JOIN claim ON grade = id"
 	"  WHERE outcome = 'failed'"
+	" UNION ALL SELECT 'assertion', 'An assertion failed', value, 'assertion', NULL, 1, -1, key FROM meta"
+	"  WHERE key = 'violated_assertion'"
 	" UNION ALL SELECT 'crash', 'A program failed', value, 'crash', NULL, 1, 1, key FROM meta"
 	"  WHERE key = 'restarted_crash' OR (key = 'failure_reason' AND " META("failure") " = 'crash')"
 	" UNION ALL SELECT 'command', printf('The command \"%!.100s\" did not pass', replace(text, char(10), ' ')),"
@@ -22,7 +26,8 @@ static const char finding[] =
 	"  WHEN " META("backend") " = 'sim' THEN 'The timing of the machine does not matter, because the run is simulated.'"
 	"  WHEN " META("time") " = 'virtual' THEN 'The timing of the machine does not matter, because the run is in virtual time.'"
 	"  WHEN proof THEN printf('Timing does not matter for this finding: %s is a failure however accurately the"
-	" network was emulated.', iif(metric = 'crash', 'a crash', 'wrong data'))"
+	" network was emulated.', iif(metric = 'crash', 'a crash',"
+	"   iif(metric = 'assertion', 'a violated assertion', 'wrong data')))"
 	"  ELSE printf('Timing %s for this finding, and the fidelity of the run is %s%s.',"
 	"   iif(metric GLOB '*_ns', 'matters', 'may matter'), ifnull(" META("verdict") ", 'unknown'),"
 	"   iif(" META("verdict") " = 'valid', '', '; confirm the finding in a valid run')) END AS timing"
@@ -41,6 +46,9 @@ static const char finding[] =
 
 /* The first of these queries that has any rows gives the witness. */
 static const char *const witnesses[] = {
+	"SELECT t_ns, t_ns, node, printf('violates \"%s\"%s', message, ' with ' || details) FROM assertion, finding"
+	" WHERE metric = 'assertion' AND " GN_VIOLATED_SQL " ORDER BY assertion.rowid LIMIT 1",
+
 	"SELECT o.t_ns, until_ns, o.target, printf('%s%s%s from %s: %s after %.1f ms', iif(final, 'final ', ''), function,"
 	" iif(function = 'read' AND o.value LIKE '[%', ' of the set', ' of ' || ifnull(o.value, 'no value')),"
 	" " GN_NAME_SQL("c.node") ", outcome, (until_ns - o.t_ns) / 1e6) FROM example AS e JOIN witness ON anomaly = e.id"

@@ -81,6 +81,7 @@ void gn_planning_usage(struct gn_planning *p)
 
 	*u = (struct gn_usage_plan){ .interval = interval->number, .interval_written = interval->at };
 	p->t.usage = u;
+	p->t.observes = p->raw->observe.number;
 	if (interval->at && u->interval && u->interval < INTERVAL_MIN)
 		gn_value_error(
 			p, interval->at,

@@ -9,6 +9,7 @@
 #include "live/node/container/stage.h"
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/setup.h"
+#include "live/node/shm.h"
 #include "topo/disk.h"
 #include "util/fd_passing.h"
 #include "util/spawn.h"
@@ -34,7 +35,7 @@ struct task {
 
 /* Detached mounts of the parts of the machine that the stage needs, besides the sources. */
 struct parts {
-	int state, faults;
+	int state, faults, inbox;
 	int *layers;
 };
 
@@ -68,6 +69,7 @@ static int open_parts(struct gn_stage *s, const struct task *task, struct parts 
 	}
 	if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
 		return gn_fail(err, -errno, "cannot create a mount namespace for the container: %m");
+	p->inbox = gn_shm_clone_inbox(s->t->nodes[s->node].name);
 	p->state = gn_sources_open(s, task->result, task->userns, err);
 	const int r = p->state < 0 ? p->state : open_layers(s, p, err);
 
@@ -120,7 +122,7 @@ static int fill_stage(const struct gn_stage *s, const struct parts *p, int stage
 	static const char *const shared[] = { "/dev/null",    "/dev/zero", "/dev/full", "/dev/random",
 					      "/dev/urandom", "/dev/tty",  "/proc" };
 	char path[32];
-	int r = gn_root_attach(p->state, stage, "/state");
+	int r = gn_root_attach(p->state, stage, "/state") ?: gn_root_attach(p->inbox, stage, "/inbox");
 
 	for (size_t i = 0; r == 0 && i < GN_ARRAY_LEN(dirs); i++)
 		r = mkdirat(stage, dirs[i], 0755) < 0 ? -errno : 0;

@@ -9,6 +9,7 @@
 
 #include "live/net/sysctls.h"
 #include "live/node/container/stage.h"
+#include "live/node/shm.h"
 #include "topo/disk.h"
 #include "util/walk.h"
 
@@ -215,6 +216,7 @@ static int mount_own_files(const struct gn_stage *s, int root)
 	int r = gn_root_attach(gn_mount_restrict(gn_mount_clone("/run"), MOUNT_ATTR_RDONLY), root,
 			       GN_CONTAINER_RUN);
 
+	r = r ?: gn_root_attach(gn_mount_clone("/inbox"), root, GN_CONTAINER_INBOX);
 	if (r == 0 && s->t->nodes[s->node].prepared)
 		r = gn_root_attach(gn_mount_clone(GN_INTERCEPT_DIR), root, GN_INTERCEPT_DIR);
 	if (r < 0 || !s->container->has_variables)

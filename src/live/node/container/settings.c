@@ -5,6 +5,7 @@
 #include <pwd.h>
 
 #include "live/node/container/stage.h"
+#include "live/node/shm.h"
 #include "util/printable.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -193,6 +194,8 @@ static int write_environment(const struct gn_stage *s, const char *path, bool ha
 	write_variable(f, "PATH", DEFAULT_PATH);
 	write_variable(f, "HOSTNAME", host_name);
 	write_variable(f, "HOME", home);
+	write_variable(f, "ANTITHESIS_OUTPUT_DIR", GN_CONTAINER_INBOX);
+	write_variable(f, "ANTITHESIS_SDK_LOCAL_OUTPUT", GN_CONTAINER_INBOX "/" GN_INBOX_SDK_FILE);
 	if (has_terminal)
 		write_variable(f, "TERM", "xterm");
 	for (gn_strv variable = s->image->config.environment; *variable; variable++)

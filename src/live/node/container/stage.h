@@ -10,6 +10,7 @@
  *   /sources/N  the source of the N-th mount      /variables    the variables of other commands
  *   /root       the container's root              /started      exists once the program has been started
  *   /run        the supervisors' /run             /ns           the namespaces that commands join
+ *   /inbox      the directory for assertions
  *
  * Each process of the container gets a copy of the stage, mounts /proc, and makes /root its root. All sources
  * are mounted before any container runs, so no container can replace one with a symbolic link.

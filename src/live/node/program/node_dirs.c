@@ -9,6 +9,7 @@
 #include "live/node/enter.h"
 #include "live/node/mounts.h"
 #include "live/node/program/process.h"
+#include "live/node/shm.h"
 #include "topo/check.h"
 
 bool gn_needs_node_dirs(const struct gn_topology *t)
@@ -59,6 +60,7 @@ void gn_node_dirs_clean_up(const struct gn_program_common *c)
 
 		if (bin >= 0 && unlinkat(bin, "gossipnet", 0) == 0)
 			unlinkat(run, basename(GN_PROGRAM_OWN_BIN), AT_REMOVEDIR);
+		unlinkat(run, basename(GN_PROGRAM_INBOX), AT_REMOVEDIR);
 		unlinkat(run, basename(GN_API_SOCKET), 0); /* a killed supervisor leaves it behind */
 	}
 }

@@ -473,6 +473,8 @@ static int set_up(struct gn_supervisor *s, struct gn_err *err)
 				s->common->parent, all.fd, gn_triggers_fd(), GN_SHM_FDS));
 	all.event_table = NULL;
 	gn_shared_done(&all);
+	if (s->t->observes)
+		gn_file_watcher_open(s->t->nodes[s->job->node].name);
 	r = gn_die_with_parent_fd(s->common->parent, err);
 	if (r == 0)
 		r = gn_state_watchers_load(s->program, err);
@@ -493,6 +495,8 @@ static int supervise(struct gn_supervisor *s, struct gn_err *err)
 	atomic_store_explicit(&s->own.slice->counters.reaped_cpu, 0, memory_order_relaxed);
 	gn_mark_probes(true);
 	gn_supervisor_start_sampling(s);
+	if (s->t->observes)
+		gn_file_watcher_start(s);
 	int r = s->program->speaks == GN_SPEAKS_MAELSTROM ? gn_maelstrom_open(s, &s->maelstrom, err) : 0;
 
 	if (r == 0)

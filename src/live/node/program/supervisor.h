@@ -157,6 +157,11 @@ bool gn_supervisor_publisher_exited(struct gn_supervisor *s, pid_t pid, int stat
 int gn_program_api_open(struct gn_supervisor *s, void (*on_ready)(struct gn_supervisor *s),
 			struct gn_program_api **ret, struct gn_err *err);
 
+/* ---- file_watcher.c; call the first function before entering the node ---- */
+
+void gn_file_watcher_open(const char *node);
+void gn_file_watcher_start(struct gn_supervisor *s);
+
 /* ---- wipe.c ---- */
 
 /*

@@ -112,6 +112,10 @@ static void set_variables(const struct gn_topology *t, uint32_t node, const char
 	for (size_t i = 0; i < GN_ARRAY_LEN(own.all); i++)
 		setenv(own.all[i].name, own.all[i].text, 1);
 	gn_group_variables(t, node, set_variable, NULL);
+	if (t->nodes[node].program) {
+		setenv("ANTITHESIS_OUTPUT_DIR", GN_PROGRAM_INBOX, 1);
+		setenv("ANTITHESIS_SDK_LOCAL_OUTPUT", GN_PROGRAM_INBOX "/" GN_INBOX_SDK_FILE, 1);
+	}
 	for (uint32_t i = 0; i < program->n_environment; i++)
 		setenv(program->environment[i].name, program->environment[i].text, 1);
 	if (t->nodes[node].program)

@@ -9,6 +9,7 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
+#include "live/node/shm.h"
 #include "topo/program.h"
 #include "util/mount.h"
 #include "util/proc.h"
@@ -66,7 +67,7 @@ static bool is_exempt(const struct statx *file)
 bool gn_is_virtual_path(const char *path)
 {
 	return gn_is_below(path, "/dev") || gn_is_below(path, "/proc") || gn_is_below(path, "/sys") ||
-	       !strncmp(path, "/memfd:", strlen("/memfd:"));
+	       gn_is_below(path, GN_PROGRAM_INBOX) || !strncmp(path, "/memfd:", strlen("/memfd:"));
 }
 
 void gn_call_descriptor_path(const struct gn_call *c, unsigned position, char ret[64])
