@@ -21,7 +21,8 @@ EOF
 # program NAME KEYS LINE...: write a topology whose node `a` runs the standard input.
 program() {
 	cat lib - >"$1.sh"
-	printf '%s\n' 'network: {}' "nodes: [{name: a, command: [sh, $work/$1.sh], ready: {output: up}$2}, {name: b}]" \
+	printf '%s\n' 'network: {}' \
+		"nodes: [{name: a, command: [sh, $work/$1.sh], ready: {output: up}$2}, {name: b}]" \
 		"${@:3}" >"$1.yaml"
 }
 
@@ -37,7 +38,8 @@ run holds
 completed "no violation" $?
 same "all kinds" "$(rows 'kind, hit, condition FROM assertion')" \
 	'always|1|1 always-or-unreachable|0|0 sometimes|1|0 reachable|1|1 unreachable|0|0'
-same "no gap, and no observation" "$(rows "path FROM file_operation UNION SELECT kind FROM gap WHERE node")" ''
+same "no gap, and no observation" \
+	"$(rows "path FROM file_operation UNION SELECT kind FROM gap WHERE node")" ''
 
 program fails '' 'duration: 3s' 'checks: [{eventually: ready}]' <<'EOF'
 echo up; sleep 1
@@ -52,10 +54,10 @@ has "and the report" "$(page_data fails/report.html 'd["finding"]')" "$said"
 has "JUnit has it" "$(<fails/junit.xml)" 'no assertion is violated"><failure'
 has "it is the witness" "$(gn explain fails)" '^>.* a +violates "broken" with \{"n":1\}'
 if [ "${VIRTUAL:-}" ]; then
-	has "it recurs" "$(gn replay fails 2>&1)" 'failure recur'
+	has "it recurs" "$(gn replay fails 2>&1)" 'the same failure recurred'
 	has "a replay stops at it" "$(gn replay fails --at failure 2>&1)" 'fails.sh'
 	sed -i s/broken/other/ fails.sh
-	has "another message is another failure" "$(gn replay fails 2>&1)" 'not recur'
+	has "another message is another failure" "$(gn replay fails 2>&1)" 'did NOT recur'
 fi
 
 program own ', environment: {ANTITHESIS_OUTPUT_DIR: /tmp}' 'duration: 100ms' <<<'say always false x; idle'
@@ -82,7 +84,8 @@ same "truncation loses nothing, and a flood is bounded" \
 	"$(rows "message, count(*) FROM assertion WHERE message NOT GLOB 'n*' GROUP BY 1")" \
 	'last|1 long|1 same|100 short|90'
 within "old files are deleted" "$(rows "substr(line, 7) FROM output WHERE line GLOB 'files*'")" 60 70
-same "the limits are gaps" "$(rows 'kind, hides FROM gap WHERE node')" 'unobserved behavior| unread assertion|'
+same "the limits are gaps" \
+	"$(rows 'kind, hides FROM gap WHERE node')" 'unobserved behavior| unread assertion|'
 has "a crash does not hide the violation" \
 	"$(rows "value FROM meta WHERE key IN ('failure', 'violated_assertion')")" '^crash .*"last"'
 
@@ -90,13 +93,16 @@ has "a crash does not hide the violation" \
 
 # faults NAME KEYS [LOSS]
 faults() {
-	program "$1" "$2" 'observe: true' 'until: done' 'schedule:' '- {at: 0s, disk: write-errors, node: a}' \
+	program "$1" "$2" 'observe: true' 'until: done' 'schedule:' \
+		'- {at: 0s, disk: write-errors, node: a}' \
 		"- {at: 0s, when: {output: bye}, power-off: a, lose: ${3:-metadata}}" '- {sleep: 1s}' <<-'EOF'
-		mkdir -p /tmp/d; sleep 0.2; : >/tmp/d/new; sleep 0.2; mv /tmp/d /tmp/e; sleep 0.2; rm /tmp/e/new
+		mkdir -p /tmp/d; sleep 0.2; : >/tmp/d/new; sleep 0.2; mv /tmp/d /tmp/e
+		sleep 0.2; rm /tmp/e/new
 		echo up; sleep 1; say always false dying; echo bye; idle
 	EOF
 	run "$1"
-	same "$1: a violation survives a bad disk and a power loss" "$? $(rows 'message FROM assertion')" '1 dying'
+	same "$1: a violation survives a bad disk and a power loss" \
+		"$? $(rows 'message FROM assertion')" '1 dying'
 	same "$1: file operations" "$(rows 'what, path FROM file_operation')" \
 		'create|/tmp/d create|/tmp/d/new rename|/tmp/e delete|/tmp/e/new'
 	exact
@@ -113,7 +119,8 @@ cd /tmp; seq -f %g.log 300 | xargs touch; seq 1000 2500 | tr 0-9 g-p | xargs tou
 EOF
 run many
 same "frequent paths hide no rare one, and a wipe is not recorded" \
-	"$(rows "sum(path GLOB '*.log'), sum(path GLOB '*shot'), count(*) < 2500, max(what) FROM file_operation")" \
+	"$(rows "sum(path GLOB '*.log'), sum(path GLOB '*shot'), count(*) < 2500, max(what)
+	FROM file_operation")" \
 	'100|2|1|create'
 
 # ---- coverage ----
@@ -143,9 +150,11 @@ counted() {
 }
 counted counters ''
 if [ "${VIRTUAL:-}" ]; then
-	program year '' 'observe: true' 'duration: 365d' 'resource_interval: 0s' 'real_time_limit: 30s' <<<./counted
+	program year '' 'observe: true' 'duration: 365d' 'resource_interval: 0s' \
+		'real_time_limit: 30s' <<<./counted
 	run year
-	same "an idle year needs no polling" "$? $(rows 'max(t_ns) < 5e9, max(reached) FROM code_coverage')" '0 1|[8]'
+	same "an idle year needs no polling" \
+		"$? $(rows 'max(t_ns) < 5e9, max(reached) FROM code_coverage')" '0 1|[8]'
 fi
 
 if [ "${1:-}" = --go ]; then
@@ -160,12 +169,15 @@ if [ "${1:-}" = --go ]; then
 		}
 	EOF
 	(cd go && export GOCACHE=$go_cache CGO_ENABLED=0 && go mod init server &&
-		go get github.com/antithesishq/antithesis-sdk-go@v0.7.0 && go build -cover && strip -o bare server)
+		go get github.com/antithesishq/antithesis-sdk-go@v0.7.0 &&
+		go build -cover && strip -o bare server)
 	program sdk '' "${killed[@]}" <<<'go/bare 2>/dev/null & sleep 0.2; go/server'
 	run sdk
-	same "the Go SDK in two processes" "$? $(rows 'kind, message, details FROM assertion WHERE NOT condition')" \
+	same "the Go SDK in two processes" \
+		"$? $(rows 'kind, message, details FROM assertion WHERE NOT condition')" \
 		'1 unreachable|a < b|{"n":1} unreachable|a < b|{"n":1}'
-	same "Go's counters" "$(rows 'executable, json_array_length(reached) FROM code_coverage')" 'server|4 server|3'
+	same "Go's counters" \
+		"$(rows 'executable, json_array_length(reached) FROM code_coverage')" 'server|4 server|3'
 	has "a stripped program is noticed" "$(<sdk.out)" 'unreadable coverage counters'
 	exact
 fi

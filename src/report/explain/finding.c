@@ -46,8 +46,9 @@ static const char finding[] =
 
 /* The first of these queries that has any rows gives the witness. */
 static const char *const witnesses[] = {
-	"SELECT t_ns, t_ns, node, printf('violates \"%s\"%s', message, ' with ' || details) FROM assertion, finding"
-	" WHERE metric = 'assertion' AND " GN_VIOLATED_SQL " ORDER BY assertion.rowid LIMIT 1",
+	"SELECT t_ns, t_ns, node, printf('violates \"%s\"%s', message, ' with ' || details)"
+	" FROM assertion, finding WHERE metric = 'assertion' AND " GN_VIOLATED_SQL
+	" ORDER BY assertion.rowid LIMIT 1",
 
 	"SELECT o.t_ns, until_ns, o.target, printf('%s%s%s from %s: %s after %.1f ms', iif(final, 'final ', ''), function,"
 	" iif(function = 'read' AND o.value LIKE '[%', ' of the set', ' of ' || ifnull(o.value, 'no value')),"
