@@ -150,6 +150,9 @@ counted() {
 }
 counted counters ''
 if [ "${VIRTUAL:-}" ]; then
+	timing=$(rows 't_ns, line FROM output')
+	rm -r counters && run counters --set observe=false
+	same "observation does not delay a restart" "$(rows 't_ns, line FROM output')" "$timing"
 	program year '' 'observe: true' 'duration: 365d' 'resource_interval: 0s' \
 		'real_time_limit: 30s' <<<./counted
 	run year

@@ -106,10 +106,11 @@ static void on_events(struct gn_descriptor *d)
 	}
 }
 
-void gn_file_watcher_open(const char *node)
+void gn_file_watcher_open(const char *node, int inotify)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format(GN_INBOX_IN_SHM "/" GN_INBOX_OPERATIONS, node);
 
+	watcher.inotify.fd = inotify >= 0 ? inotify : inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	watcher.inbox = openat(gn_shm_top(), path,
 			       O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
 }
@@ -118,8 +119,11 @@ void gn_file_watcher_start(struct gn_supervisor *s)
 {
 	const struct gn_container *c = s->program->container;
 	const char *at;
+	char stale[4096];
 
-	gn_supervisor_watch(s, &watcher.inotify, inotify_init1(IN_NONBLOCK | IN_CLOEXEC), on_events);
+	while (read(watcher.inotify.fd, stale, sizeof(stale)) > 0)
+		; /* from a wipe or a rollback */
+	gn_supervisor_watch(s, &watcher.inotify, watcher.inotify.fd, on_events);
 	for (size_t i = 0; !c && gn_private_dir(i, &at); i++)
 		watch_tree(at, false);
 	if (!c)

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/eventfd.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 
 #include "live/node/enter.h"
@@ -35,6 +36,8 @@ static void close_common(void *common)
 	gn_close_p(&c->progress[1]);
 	gn_close_p(&c->doorbell);
 	gn_close_p(&c->parent);
+	while (c->n_watchers)
+		gn_close_p(&c->watchers[--c->n_watchers]);
 	free(c);
 }
 
@@ -54,6 +57,9 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 		return gn_fail(err, -errno, "cannot create a pipe: %m");
 	if (gn_is_agent(c->setting.topology) && (c->doorbell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
 		return gn_fail(err, -errno, "cannot create an eventfd: %m");
+	while (c->setting.topology->observes &&
+	       c->n_watchers < GN_MIN(c->setting.topology->gossip.n_runners, GN_ARRAY_LEN(c->watchers)))
+		c->watchers[c->n_watchers++] = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	c->parent = pidfd_open(getpid(), 0);
 	return c->parent < 0 ? gn_fail(err, -errno, "cannot open a pidfd for the main process: %m") : 0;
 }

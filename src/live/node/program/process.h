@@ -41,6 +41,10 @@ struct gn_program_common {
 	int doorbell;	 /* in an agent, the eventfd for gn_event_table_ask(); otherwise -1 */
 	int progress[2]; /* pipe through which supervisors wake the main process */
 	int parent;	 /* pidfd of the main process */
+	/* The inotify instances of the first runners. Closing the last descriptor of one takes many
+	 * milliseconds, which would delay the death of a killed node. */
+	int watchers[64];
+	uint32_t n_watchers;
 };
 
 /* Run the supervisor. Call this as root, right after the fork. Return: EXIT_SUCCESS, GN_EXIT_CRASH_ACCEPTED,

@@ -462,7 +462,9 @@ static int set_up(struct gn_supervisor *s, struct gn_err *err)
 {
 	struct gn_shared all = *s->common->setting.shared;
 	const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	int r = gn_node_mapping_init(&s->own, &all, gn_runner_of(s->t, s->job->node), err);
+	const uint32_t runner = gn_runner_of(s->t, s->job->node);
+	const int inotify = runner < s->common->n_watchers ? s->common->watchers[runner] : -1;
+	int r = gn_node_mapping_init(&s->own, &all, runner, err);
 
 	if (r < 0)
 		return r;
@@ -470,11 +472,11 @@ static int set_up(struct gn_supervisor *s, struct gn_err *err)
 		dup2(null, fd);
 	gn_close_all_but(GN_FDS(0, 1, 2, s->job->netns, s->job->ready_fd, s->common->hosts,
 				s->common->begun[0], s->common->progress[1], s->common->doorbell,
-				s->common->parent, all.fd, gn_triggers_fd(), GN_SHM_FDS));
+				s->common->parent, all.fd, gn_triggers_fd(), inotify, GN_SHM_FDS));
 	all.event_table = NULL;
 	gn_shared_done(&all);
 	if (s->t->observes)
-		gn_file_watcher_open(s->t->nodes[s->job->node].name);
+		gn_file_watcher_open(s->t->nodes[s->job->node].name, inotify);
 	r = gn_die_with_parent_fd(s->common->parent, err);
 	if (r == 0)
 		r = gn_state_watchers_load(s->program, err);

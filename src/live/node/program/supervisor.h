@@ -159,7 +159,7 @@ int gn_program_api_open(struct gn_supervisor *s, void (*on_ready)(struct gn_supe
 
 /* ---- file_watcher.c; call the first function before entering the node ---- */
 
-void gn_file_watcher_open(const char *node);
+void gn_file_watcher_open(const char *node, int inotify);
 void gn_file_watcher_start(struct gn_supervisor *s);
 
 /* ---- wipe.c ---- */
