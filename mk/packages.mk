@@ -44,7 +44,7 @@ GO_PACKAGE := $(if $(shell command -v go),,golang-go)
 # No test needs these, so deps-all leaves them out.
 deps-bench: OPTIONAL_bench += zookeeper python3-kazoo default-jdk-headless erlang-base gosu \
 	musl-tools rustc python3-lmdb lmdb-utils xfsprogs $(GALERA_PACKAGES) $(GO_PACKAGE)
-REQUIRED_gallery  := python3 redis-server go-dqlite netcat-openbsd ca-certificates $(GALERA_PACKAGES) \
+REQUIRED_gallery  := python3 patch redis-server go-dqlite netcat-openbsd ca-certificates $(GALERA_PACKAGES) \
 	$(GO_PACKAGE)
 
 JOBS := check net web remote deb packaging fuzz lint html accuracy bench

@@ -130,7 +130,7 @@ interop-node:
 # The software of topo/gallery. Each program gets a module of its own, which requires exactly the versions
 # $(1); Go derives the versions of all other modules from those.
 GALLERY := $(addprefix build/gallery/,etcd-3.5.4 etcd-3.5.13 raft-1.7.3 memberlist-0.5.1 nats-2.10.22 \
-	nats-2.10.23)
+	nats-2.10.23 wal-0.4.0 patched-wal-0.4.0)
 go_build = rm -rf $@.mod && mkdir -p $@.mod && $(if $<,cp $< $@.mod &&) cd $@.mod && \
 	go mod init gallery 2>/dev/null && go mod edit $(1:%=-require=%) && \
 	CGO_ENABLED=0 nice go build -mod=mod -buildvcs=false -ldflags=-s -o ../$(@F) $(2)
@@ -140,6 +140,16 @@ build/gallery/etcd-%: topo/gallery/etcd.go
 build/gallery/raft-%: topo/gallery/raft.go
 	$(call say,GO,$@)
 	$(Q)$(call go_build,github.com/hashicorp/raft@v$* github.com/hashicorp/raft-boltdb/v2@v2.3.0)
+build/gallery/wal-%: topo/gallery/wal.go
+	$(call say,GO,$@)
+	$(Q)$(call go_build,github.com/hashicorp/raft-wal@v$* github.com/hashicorp/raft@v1.7.3)
+build/gallery/patched-wal-%: build/gallery/wal-% topo/gallery/wal.patch
+	$(call say,GO,$@)
+	$(Q)rm -rf $@.mod && cp -r $<.mod $@.mod && cd $@.mod && \
+		cp -r --no-preserve=mode "$$(go list -m -f '{{.Dir}}' github.com/hashicorp/raft-wal)" library && \
+		patch -s -p1 -d library <../../../topo/gallery/wal.patch && \
+		go mod edit -replace=github.com/hashicorp/raft-wal=./library && \
+		CGO_ENABLED=0 nice go build -mod=mod -buildvcs=false -ldflags=-s -o ../$(@F)
 build/gallery/memberlist-%: topo/gallery/memberlist.go
 	$(call say,GO,$@)
 	$(Q)$(call go_build,github.com/hashicorp/memberlist@v$*)

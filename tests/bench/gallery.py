@@ -44,6 +44,7 @@ DEFECTS = {
     "nats-lost-stream": [LOST, r"RAFT \[\w+ - S-R3F-\w+\] Deleted"],
     "raft-pipeline": ["^failed check: .*converge", "failed to append to logs"],
     "redis-torn-log": ["Bad file format reading the append only file"],
+    "wal-sealed-tail": ["segment is sealed"],
 }
 TRADE_OFFS = {
     "dqlite-stale-read": ["^failed check: linearizable"],
