@@ -16,6 +16,7 @@
 #include <linux/siphash.h>
 #include <linux/slab.h>
 #include <linux/utsname.h>
+#include <net/net_namespace.h>
 #include <virtual_thread.h>
 
 #undef MODULE_PARAM_PREFIX
@@ -27,7 +28,7 @@ static unsigned long long seed;
 module_param(seed, ullong, 0);
 unsigned int virtual_time_link_salt; /* not 0 after the branch */
 
-enum purpose { FOR_INSTANT, FOR_CALL, FOR_REQUEST, FOR_KERNEL, FOR_KEY, FOR_BRANCH };
+enum purpose { FOR_INSTANT, FOR_CALL, FOR_REQUEST, FOR_KERNEL, FOR_KEY, FOR_BRANCH, FOR_PRIORITY };
 
 static u64 draw(enum purpose purpose, u64 key, u64 stream, u64 index)
 {
@@ -133,6 +134,45 @@ void virtual_time_random(void *buf, unsigned long len)
 {
 	for (unsigned long i = 0; i < len; i += sizeof(u64))
 		memcpy(buf + i, &(u64){ draw_for_kernel() }, min(len - i, sizeof(u64)));
+}
+
+/* ---- the fault "preempt" ---- */
+
+#define PRIORITY_PERIOD (100 * NSEC_PER_MSEC)
+enum { PRIORITIES = 4, PAUSE_ODDS = 32, PAUSE_SCALES = 8 };
+
+static DEFINE_XARRAY(longest_pauses); /* in ns, by the cookie of a network namespace */
+
+long virtual_time_preempt(int netns, u64 longest)
+{
+	struct net *net = get_net_ns_by_fd(netns);
+
+	if (IS_ERR(net))
+		return PTR_ERR(net);
+	const int r = xa_err(xa_store(&longest_pauses, net->net_cookie, xa_mk_value(longest), GFP_KERNEL));
+
+	put_net(net);
+	return r ?: 1;
+}
+
+/*
+ * Threads have random priorities that change now and then, as in Burckhardt et al., "A randomized scheduler
+ * with probabilistic guarantees of finding bugs", ASPLOS 2010. No thread waits for a CPU here, so each lower
+ * priority instead makes a call eight times as slow.
+ */
+u64 virtual_time_preemption_delay(u64 now)
+{
+	const struct virtual_thread *thread = thread_of(current);
+	const u64 longest = xa_to_value(xa_load(&longest_pauses, current->nsproxy->net_ns->net_cookie));
+
+	if (!longest)
+		return 0;
+	const u64 chance = draw(FOR_PRIORITY, thread->chance, 0, 0);
+	const u64 priority = draw(FOR_PRIORITY, thread->key, 1, now / PRIORITY_PERIOD) % PRIORITIES;
+
+	if (chance % PAUSE_ODDS == 0)
+		return (chance >> 16) % longest >> (chance >> 8) % PAUSE_SCALES;
+	return (chance >> 16) % min_t(u64, NSEC_PER_USEC << 3 * priority, longest);
 }
 
 /* ---- continuing with another seed ---- */

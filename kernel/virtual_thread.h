@@ -9,7 +9,14 @@
 #include <virtual_time.h>
 
 /* The options of prctl() for observers; src/util/observer.h describes them. */
-enum { PR_VIRTUAL_ROLE = 0x6700, PR_VIRTUAL_BRANCH, PR_VIRTUAL_DEBUG, PR_VIRTUAL_EXIT_LAG, PR_VIRTUAL_NEXT };
+enum {
+	PR_VIRTUAL_ROLE = 0x6700,
+	PR_VIRTUAL_BRANCH,
+	PR_VIRTUAL_DEBUG,
+	PR_VIRTUAL_EXIT_LAG,
+	PR_VIRTUAL_NEXT,
+	PR_VIRTUAL_PREEMPT
+};
 
 /* A new thread has zeros here, except for what virtual_time_fork() sets. */
 struct virtual_thread {
@@ -51,6 +58,8 @@ void virtual_time_hear_host(bool waits);
 u64 virtual_time_draw_for_call(int syscall);
 u64 virtual_time_branch_delay(void);
 void virtual_time_branch(u64 seed);
+long virtual_time_preempt(int netns, u64 longest);
+u64 virtual_time_preemption_delay(u64 now);
 
 /* debug.c */
 bool virtual_time_is_being_stopped(struct task_struct *task);

@@ -345,7 +345,8 @@ static void charge_program(struct virtual_thread *thread, int syscall, struct vi
 	clock->chance = chance;
 	clock->reads = 0;
 	current->se.sum_exec_runtime += cost;
-	thread->due = now + cost + preemption(thread, syscall, now) + virtual_time_branch_delay();
+	thread->due = now + cost + preemption(thread, syscall, now) + virtual_time_branch_delay() +
+		      virtual_time_preemption_delay(now);
 }
 
 static bool wait_until_due(struct virtual_thread *thread)
@@ -469,6 +470,8 @@ static long answer_prctl(int option, u64 argument, long otherwise)
 		return 0;
 	case PR_VIRTUAL_EXIT_LAG:
 		return virtual_time_exit_lag();
+	case PR_VIRTUAL_PREEMPT:
+		return virtual_time_preempt(argument >> 32, (u32)argument);
 	case PR_VIRTUAL_NEXT:
 		return virtual_time_next_thread();
 	default:

@@ -19,6 +19,9 @@ enum gn_observer_request {
 	GN_OBSERVER_EXIT_LAG,
 	/* Return the ID of the thread that acts in the next nanosecond. */
 	GN_OBSERVER_NEXT_THREAD,
+	/* Preempt the threads in the network namespace whose descriptor is the upper half of the argument,
+	 * for up to as many ns as the lower half says. Return 1. */
+	GN_OBSERVER_PREEMPT,
 };
 
 /* Return the answer to @request, or 0 if there is none. */
