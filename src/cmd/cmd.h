@@ -48,6 +48,7 @@ struct gn_options {
 	const char *cores;			     /* --cores; NULL for all CPUs */
 	bool isolated;				     /* --isolated */
 	bool live, no_live, fresh;		     /* --live, --no-live, --fresh */
+	const char *inherit;			     /* --inherit */
 	bool strict;				     /* --strict */
 	const char *machine, *machines;		     /* --machine, --machines */
 	const char *on, *secret_file, *agent_image;  /* --on, --secret-file, --agent-image */
@@ -108,7 +109,7 @@ struct gn_command_row {
 	    "", 2, 1 << 20) \
 	ROW(hunt, MAIN, "hunt", "TOPO", "search for faults that break a topology, and shrink them to a file", \
 	    "output seed set " GN_COMPOSE_OPTIONS " for runs findings maximize live cores fresh kernel shaper " \
-	    "virtual-time strict machine machines queue password-file ca-file with", 1, 1) \
+	    "virtual-time strict inherit machine machines queue password-file ca-file with", 1, 1) \
 	ROW(sim, MAIN, "sim", "TOPO", "simulate the topology and store the result", \
 	    "output seed set regions no-report fresh", 1, 1) \
 	ROW(study, RUN, "study", "STUDY", "run or resume a parameter study and write its report", \

@@ -5,6 +5,7 @@
 #include "cmd/executor.h"
 #include "hunt/output.h"
 #include "topo/hunt.h"
+#include "topo/operation.h"
 #include "util/log.h"
 #include "util/printable.h"
 #include "util/signals.h"
@@ -66,11 +67,12 @@ static void log_doubt(const struct gn_hunt_options *o, const struct gn_hunt_resu
 {
 	const struct gn_subject *s = o->subject;
 	uint32_t p = s->options.metric ? GN_NONE : r->n_unconfirmed ? r->unconfirmed[0].property : 0;
+	const uint32_t n = gn_hunt_properties(s, &r->coverage);
 	struct gn_err title;
 
-	while (p != s->n_properties && !gn_hunt_doubt(r, p))
+	while (p != n && !gn_hunt_doubt(r, p))
 		p++;
-	if (p == s->n_properties) {
+	if (p == n) {
 		gn_log(GN_LOG_ERROR, "the hunt is inconclusive: %s", gn_hunt_shortfall(o, r).text.text);
 		return;
 	}
@@ -137,7 +139,9 @@ static int hunt(const struct gn_options *o, struct gn_hunt_options *ho, struct g
 		gn_executor_finish(remote, dir);
 	if (result.spent)
 		gn_result_dir_chown_tree(dir);
-	return r ? r : print_result(ho, &result, c->quiet);
+	r = r ? r : print_result(ho, &result, c->quiet);
+	gn_behaviors_done(&result.behaviors);
+	return r;
 }
 
 int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
@@ -157,6 +161,12 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 	r = r ? r : gn_executor_choose(o, argv[1], &c.signals, &remote, err);
 	r = r ? r : gn_options_load(o, argv[1], GN_LOAD_TO_HUNT, &t, err);
 	r = r ? r : choose_backend(o, t, remote.executor, &so.live, err);
+	so.observes = !r && gn_has_programs(t) && !remote.executor && !so.metric;
+	if (!r && o->inherit)
+		r = so.observes
+			    ? gn_corpus_read(o->inherit, &ho.corpus, err)
+			    : gn_fail(err, -EINVAL,
+				      "--inherit needs a hunt of programs on this machine, without --maximize");
 	r = r ? r : gn_subject_new(t, &so, &subject, err);
 	if (!r && !subject->n_properties && !so.metric)
 		r = gn_fail(err, -EINVAL, "%s has no property to test; add checks, or shorten hunt.ignore",
@@ -165,8 +175,14 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 		gn_wrap(err, r, "%s", t->hunt->place);
 	if (!r)
 		warn_about_endless_faults(t);
+	for (uint32_t i = 0; !r && i < t->n_operations; i++)
+		if (gn_space_operator(ho.space, i) == GN_NONE)
+			gn_log(GN_LOG_WARNING,
+			       "the operation %s is never drawn; add one of its nodes to \"hunt.targets\"",
+			       t->operations[i].name);
 	ho.subject = subject;
 	r = r ? r : hunt(o, &ho, &remote, err);
+	json_decref(ho.corpus);
 	gn_space_free(ho.space);
 	gn_subject_free(subject);
 	return r;

@@ -226,6 +226,7 @@ static const struct option_row {
 	{ 0, "save", "FILE", "also write the test to FILE, with relative paths, for a repository", TO(save) },
 	{ 0, "findings", "N", "stop the hunt after N findings", TO(findings) },
 	{ 0, "strict", NULL, "fail a hunt whose budget is too short for its opening scenarios", TO(strict) },
+	{ 0, "inherit", "DIR", "start from the runs that the hunt in DIR has kept", TO(inherit) },
 	{ 0, "maximize", "METRIC", "search for the worst value of a metric, such as outage or t100",
 	  TO(maximize) },
 	{ 0, "cores", "N", "execute at most N runs at once (default: as the CPUs allow)", TO(cores) },

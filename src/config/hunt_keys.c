@@ -7,7 +7,8 @@
 
 /* clang-format off */
 static const char *const properties[] = { "crashes", "informed", "agreed", "served", "invented", "refused", "lost", "ready", NULL };
-static const char *const triggers[] = { "write", "sync", "state", "acknowledged", "none", NULL };
+static const char *const triggers[] = { "write", "sync", "state", "acknowledged", "output", "none", NULL };
+const char *const gn_feedback_names[] = { "output", "states", "files", "coverage", "assertions", "none", NULL };
 
 static const struct gn_key hunt_keys[] = {
 	{ "kinds", "the kinds of fault to draw, or all for every kind that applies", GN_TYPE_VALUES, FIELD(kinds),
@@ -15,11 +16,13 @@ static const struct gn_key hunt_keys[] = {
 	  .synonyms = "faults only nemesis" },
 	{ "except", "the kinds of fault to leave out", GN_TYPE_VALUES, FIELD(except), .choices = gn_drawn_kind_names,
 	  .synonyms = "exclude without skip" },
-	{ "triggers", "the events for which drawn faults may wait: write, sync, state or acknowledged; or none", GN_TYPE_VALUES,
+	{ "triggers", "the events for which drawn faults may wait: write, sync, state, acknowledged or output; or none", GN_TYPE_VALUES,
 	  FIELD(triggers), .choices = triggers, .default_note = "all that apply, unless kinds is a list without lose-data",
 	  .synonyms = "when trigger" },
 	{ "openings", "a live hunt begins with the scenarios that every cluster should survive", GN_TYPE_BOOL,
 	  FIELD(openings), .max = 1, .value = "true", .synonyms = "scenarios" },
+	{ "feedback", "the behavior that steers a live hunt: output, states, files, coverage or assertions; or none", GN_TYPE_VALUES,
+	  FIELD(feedback), .choices = gn_feedback_names, .default_note = "all", .synonyms = "guidance signals" },
 	{ "targets", "the nodes that faults may break", GN_TYPE_REFERENCES, FIELD(targets),
 	  .default_note = "all nodes that run a process, except clients", .synonyms = "nodes node on" },
 	{ "max_faults", "maximum number of faults in one run", GN_TYPE_UINT, FIELD(max_faults), .min = 1,
@@ -44,7 +47,7 @@ static const struct gn_key hunt_keys[] = {
 const char *const gn_retest_times[] = { "virtual", "real", "simulated", NULL };
 
 static const struct gn_key retest_keys[] = {
-	{ "property", "what the finding broke: the title of a check, crash or command", GN_TYPE_STRING,
+	{ "property", "what the finding broke: the title of a check, crash, command, undo or assertion", GN_TYPE_STRING,
 	  OF_RETEST(property), .max = 4096, .multiline = true },
 	{ "time", "the kind of the runs", GN_TYPE_CHOICE, OF_RETEST(time), .choices = gn_retest_times, .value = "virtual" },
 	{ "vary", "the greatest change of the schedule's times", GN_TYPE_PERCENT, OF_RETEST(vary), .max = 500000, .value = "10%" },

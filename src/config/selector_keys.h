@@ -10,7 +10,7 @@ struct gn_raw_selector {
 	struct gn_field random, minority, majority, state, count, within, triggered, scope;
 };
 
-/* In the order of the keywords of `hunt.triggers`, which does not have the last one. */
+/* In the order of the keywords of `hunt.triggers`. */
 enum gn_trigger_kind {
 	GN_ON_WRITE,
 	GN_ON_SYNC,

@@ -188,6 +188,11 @@
 	      .support = &live_only), \
 	     .targets = GN_ACTS_ON_NODES, .kind = GN_FAULT_OPERATION, .inverse = GN_ACTION_OPERATION, \
 	     .is_stamped_before = true, .accepts = "for every repeat", .needs = "node") \
+	VERB(PREEMPT, "preempt", \
+	     ("in virtual time, give the node's threads random priorities, and rare pauses of up to " \
+	      "this time", GN_TYPE_DURATION, .min = GN_MSEC, .max = 4 * GN_SEC, .support = &live_only), \
+	     .targets = GN_ACTS_ON_PROGRAMS, .kind = GN_FAULT_PREEMPT, .inverse = GN_ACTION_PREEMPT, \
+	     .accepts = "for every repeat", .needs = "node") \
 	END(RESET, "reset", .targets = GN_ACTS_ON_LINKS, .kind = GN_FAULT_SET) \
 	END(UNCUT, "uncut", .targets = GN_ACTS_ON_SETS, .kind = GN_FAULT_CUT, .is_stamped_before = true) \
 	END(CLEAR, "clear", .targets = GN_ACTS_ON_NOTHING, .clears = true, .example = "", \
@@ -263,7 +268,15 @@
 	KIND(FLIP_BIT, "flip-bit", FLIP_BIT, "\"*\", node: $T", FLIP_BIT, .scope = GN_ON_NODES, \
 	     .flags = GN_IS_INSTANT | GN_FOR_PROGRAMS | GN_ON_REQUEST, .amounts = { "" }) \
 	KIND(TRUNCATE, "truncate", TRUNCATE, "\"*\", node: $T", TRUNCATE, .scope = GN_ON_NODES, \
-	     .flags = GN_IS_INSTANT | GN_FOR_PROGRAMS | GN_ON_REQUEST, .amounts = { "" })
+	     .flags = GN_IS_INSTANT | GN_FOR_PROGRAMS | GN_ON_REQUEST, .amounts = { "" }) \
+	KIND(LOAD, "load", LOAD, "$A, for: $D", LOAD, .scope = GN_ON_CLIENTS, .flags = GN_FOR_LIVE, \
+	     .amounts = { "0%", "300%", "1000%", "3000%", "10000%" }) \
+	KIND(LARGE_VALUES, "large-values", LOAD, "100%, value_size: $A, for: $D", LARGE_VALUES, \
+	     .scope = GN_ON_CLIENTS, .flags = GN_FOR_LIVE, .amounts = { "1k", "8k", "32k" }) \
+	KIND(OPERATION, "operation", OPERATION, "$O, node: $T$U", OPERATION, .scope = GN_ON_NODES, \
+	     .flags = GN_FOR_LIVE, .amounts = { "" }) \
+	KIND(PREEMPT, "preempt", PREEMPT, "$A, node: $T, for: $D", PREEMPT, .scope = GN_ON_NODES, \
+	     .flags = GN_FOR_PROGRAMS, .amounts = { "5ms", "100ms", "2s" })
 
 #define GN_NO_ROW(...)
 #define GN_ACTION_CONSTANT(constant, ...) GN_ACTION_##constant,
@@ -301,6 +314,7 @@ enum gn_fault_kind {
 	GN_FAULT_DISK,	    /* target: node */
 	GN_FAULT_LOAD,	    /* target: the node of a client */
 	GN_FAULT_OPERATION, /* target: node */
+	GN_FAULT_PREEMPT,   /* target: node */
 	GN_FAULT_KINDS,
 };
 

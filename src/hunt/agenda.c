@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* The agenda of a search: which runs come next, with which faults, and what budget they need. A run without
- * faults comes first, then the opening scenarios, and then random runs. A live search queues an opening again
- * until a valid run has shown its effect. */
+ * faults comes first. The opening scenarios then alternate with the runs of the strategies. A live search
+ * queues an opening again until a valid run has shown its effect. */
 #include <string.h>
 
 #include "hunt/hunter.h"
+#include "hunt/strategies.h"
 #include "hunt/verdict.h"
 
 /* Each further attempt at an opening lets this many more random runs go first. */
 enum { BACKOFF_RUNS = 2 };
+/* The first openings find most bugs, and give the search its first behavior, so few runs come between them.
+ */
+enum { FIRST_OPENINGS = 10 };
 
 static bool has_agenda(const struct gn_hunter *h)
 {
@@ -20,29 +24,52 @@ struct gn_planned_run gn_agenda_peek(struct gn_hunter *h, uint32_t ahead)
 	const uint32_t number = h->result->coverage.runs + ahead;
 
 	if (!has_agenda(h))
-		return (struct gn_planned_run){
-			number, 0, number && number <= h->o->space->n_openings, { (uint8_t)(number - 1) }
+		return (struct gn_planned_run){ number, 0, number && number <= h->o->space->n_openings,
+						.openings = { (uint8_t)(number - 1) } };
+	for (; h->n_agenda <= ahead; h->next_number++)
+		*GN_APPEND(h->agenda, h->n_agenda, h->cap_agenda) = (struct gn_planned_run){
+			h->next_number,
+			.awaits_feedback = h->o->subject->options.observes &&
+					   gn_strategy_uses_feedback(h->o->space, h->next_number)
 		};
-	while (h->n_agenda <= ahead)
-		*GN_APPEND(h->agenda, h->n_agenda, h->cap_agenda) =
-			(struct gn_planned_run){ .number = h->next_number++ };
 	return h->agenda[ahead];
 }
 
-void gn_agenda_draw(const struct gn_space *s, const struct gn_planned_run *run, struct gn_faults *ret)
+/* A run is drawn when it comes within a certain distance of the run that is examined next. That distance
+ * limits the parallel runs, but does not depend on the machine, so that the hunt does not either. */
+static void draw_next_runs(struct gn_hunter *h)
 {
-	struct gn_rand random;
+	const uint32_t distance =
+		GN_MIN((h->is_exact ? 3 : 16) + h->result->coverage.runs / 8, (uint32_t)GN_HUNT_PARALLEL_MAX);
 
-	ret->n = 0;
+	gn_agenda_peek(h, distance);
+	for (struct gn_planned_run *run = h->agenda; run < h->agenda + distance; run++) {
+		if (run->awaits_feedback)
+			run->is_steered = gn_strategy_draw(h->o->space, &h->result->behaviors, run->number,
+							   &run->steered);
+		run->awaits_feedback = false;
+	}
+}
+
+void gn_agenda_draw(const struct gn_space *s, const struct gn_planned_run *run, struct gn_kept_run *ret)
+{
+	ret->seed = gn_space_seed(s, run->number);
+	ret->faults.n = 0;
 	for (uint32_t i = 0; i < run->n_openings; i++)
-		gn_space_append_opening(s, &s->openings[run->openings[i]], ret);
-	if (ret->n || !run->number)
-		return;
-	gn_rand_init(&random, s->topology->seed, GN_RAND_HUNT, run->number);
-	if (run->number % 2 && s->n_openings)
-		gn_space_vary_openings(s, &random, ret);
-	else
-		gn_space_draw(s, &random, ret);
+		gn_space_append_opening(s, &s->openings[run->openings[i]], &ret->faults);
+	if (run->is_steered && gn_space_admits(s, &run->steered.faults))
+		*ret = run->steered;
+	if (!ret->faults.n && run->number)
+		gn_strategy_draw(s, NULL, run->number, ret);
+}
+
+/* Return the number of other runs before the first attempt at the opening @i. A strict hunt must judge all
+ * openings within its budget. */
+static uint32_t runs_before(const struct gn_hunter *h, uint32_t i)
+{
+	if (h->o->is_strict || h->result->openings[i].runs)
+		return 0;
+	return i >= FIRST_OPENINGS || i == FIRST_OPENINGS / 2;
 }
 
 /* Put @run behind the other openings. */
@@ -52,7 +79,8 @@ static void insert(struct gn_hunter *h, const struct gn_planned_run *run, uint32
 
 	while (at && h->agenda[at - 1].number && !h->agenda[at - 1].n_openings)
 		at--;
-	at = GN_MAX(at, earlier_runs > 1 ? BACKOFF_RUNS * earlier_runs : 0);
+	at = GN_MAX(at + runs_before(h, run->openings[0]),
+		    earlier_runs > 1 ? BACKOFF_RUNS * earlier_runs : 0);
 	gn_agenda_peek(h, (uint32_t)at);
 	*GN_APPEND(h->agenda, h->n_agenda, h->cap_agenda) = *run;
 	memmove(h->agenda + at + 1, h->agenda + at, (h->n_agenda - 1 - at) * sizeof(*run));
@@ -87,20 +115,20 @@ void gn_agenda_refill(struct gn_hunter *h)
 		}
 		insert(h, &run, records[first].runs);
 	}
+	draw_next_runs(h);
 }
 
 void gn_agenda_reset(struct gn_hunter *h)
 {
 	memset(h->result->openings, 0, sizeof(h->result->openings));
 	h->n_agenda = 0;
-	h->next_number = 1 + (uint32_t)h->o->space->n_openings;
+	h->next_number = 1 + GN_MAX((uint32_t)h->o->space->n_openings, h->result->behaviors.earlier_draws);
 	if (!h->baseline)
 		*GN_APPEND(h->agenda, h->n_agenda, h->cap_agenda) = (struct gn_planned_run){ 0 };
 	gn_agenda_refill(h);
 }
 
-/* Return whether @o says nothing about data that other runs could judge, as when a read-back has failed. */
-static bool leaves_data_unjudged(const struct gn_hunter *h, const struct gn_trial_outcome *o)
+bool gn_hunter_leaves_data_unjudged(const struct gn_hunter *h, const struct gn_trial_outcome *o)
 {
 	for (uint32_t p = 0; p < h->o->subject->n_properties; p++)
 		if (gn_property_is_about_data(&h->o->subject->properties[p]) && h->result->coverage.held[p] &&
@@ -127,7 +155,7 @@ static void record_openings(struct gn_hunter *h, const struct gn_planned_run *ru
 		record->runs++;
 		record->valid_runs += is_valid || o->broken;
 		record->has_failed |= o->broken && run->n_openings == 1;
-		if (!is_valid || o->broken || o->notes.futile & own || leaves_data_unjudged(h, o))
+		if (!is_valid || o->broken || o->notes.futile & own || gn_hunter_leaves_data_unjudged(h, o))
 			continue;
 		record->has_effect = true;
 		record->has_deposed |= (o->notes.deposing & own) != 0;
@@ -159,20 +187,19 @@ void gn_agenda_estimate(const struct gn_hunter *h)
 	const uint32_t parallel = h->pool ? GN_MAX(gn_live_pool_capacity(h->pool), 1u) : 1;
 	const double tries = (r->coverage.runs + 1.0) / (r->coverage.runs + 1 - r->coverage.invalid);
 	gn_dur total = 0, longest = 0;
-	uint32_t runs = 0;
+	uint32_t runs = (uint32_t)h->n_agenda;
 
-	for (size_t i = 0; i < h->n_agenda; i++) {
-		struct gn_faults faults;
+	while (runs && !h->agenda[runs - 1].n_openings)
+		runs--;
+	for (size_t i = 0; i < runs; i++) {
+		struct gn_kept_run run;
 
-		if (!h->agenda[i].n_openings)
-			continue;
-		gn_agenda_draw(s, &h->agenda[i], &faults);
-		const gn_dur length =
-			r->probe.pace.start + s->duration - (s->hold ? gn_space_spare_time(s, &faults) : 0);
+		gn_agenda_draw(s, &h->agenda[i], &run);
+		const gn_dur length = r->probe.pace.start + s->duration -
+				      (gn_dur)(s->hold ? gn_space_spare_time(s, &run.faults) : 0);
 
 		total += length;
 		longest = GN_MAX(longest, length);
-		runs = (uint32_t)i + 1;
 	}
 	/* The length of a run in virtual time says nothing about its cost, but the runs so far do. */
 	const gn_dur spent = gn_hunter_spent(h);

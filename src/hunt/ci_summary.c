@@ -26,7 +26,7 @@ static void add_test_case(const struct summary *s, uint32_t property, struct gn_
 	}
 	gn_string_begin(&text);
 	for (uint32_t i = 0; i < s->r->n_findings + s->r->n_unconfirmed; i++)
-		if (gn_hunt_failure_at(s->r, i)->property == property)
+		if (gn_finding_breaks(gn_hunt_failure_at(s->r, i), property))
 			gn_finding_print(s->o, s->r, gn_hunt_failure_at(s->r, i), text.f);
 	gn_junit_add(suite, property == GN_NONE ? subject->metric_title : subject->properties[property].title,
 		     fails ? "faults break this property" : NULL, gn_hunt_doubt(s->r, property),
@@ -44,7 +44,7 @@ static int write_junit(const void *summary, FILE *out, struct gn_err *err GN_UNU
 	struct gn_string text;
 
 	gn_junit_begin(&suite, s->o->subject->topology->name);
-	for (uint32_t i = 0; i < (maximizes ? 1 : s->o->subject->n_properties); i++)
+	for (uint32_t i = 0; i < (maximizes ? 1 : gn_hunt_properties(s->o->subject, &s->r->coverage)); i++)
 		add_test_case(s, maximizes ? GN_NONE : i, &suite);
 	if (shortfall.is_failure)
 		gn_junit_add(&suite, CONCLUSIVE, NULL, shortfall.text.text, NULL);
@@ -58,15 +58,18 @@ static int write_junit(const void *summary, FILE *out, struct gn_err *err GN_UNU
 
 static json_t *finding_to_json(const struct gn_subject *s, const struct gn_finding *f)
 {
-	json_t *kinds = json_array();
+	json_t *kinds = json_array(), *also = f->also ? json_array() : NULL;
 
+	for (uint32_t p = 0; p < s->n_properties; p++)
+		if (f->also >> p & 1)
+			json_array_append_new(also, json_string(s->properties[p].title));
 	for (uint32_t i = 0; i < f->shrunk.faults.n; i++)
 		json_array_append_new(kinds, json_string(gn_drawn_kind_names[f->shrunk.faults.all[i].kind]));
-	return json_pack("{ss ss+ si si so si si si sb so*}", "property",
+	return json_pack("{ss ss+ si si so si si si sb so* so*}", "property",
 			 f->property == GN_NONE ? s->metric_title : s->properties[f->property].title, "file",
 			 f->name, ".yaml", "run", f->run, "faults", f->shrunk.faults.n, "kinds", kinds,
 			 "shrink_runs", f->shrink_runs, "repeats", f->repeats, "failures", f->failures,
-			 "unfinished", f->is_unfinished, "value",
+			 "unfinished", f->is_unfinished, "also", also, "value",
 			 f->property == GN_NONE ? json_real(f->outcome.value) : NULL);
 }
 
@@ -114,7 +117,7 @@ static int write_json(const void *summary, FILE *out, struct gn_err *err)
 	for (uint32_t i = 0; i < s->r->n_findings + s->r->n_unconfirmed; i++)
 		failed |= json_array_append_new(i < s->r->n_findings ? findings : unconfirmed,
 						finding_to_json(subject, gn_hunt_failure_at(s->r, i)));
-	for (uint32_t i = 0; i < subject->n_properties; i++)
+	for (uint32_t i = 0; i < gn_hunt_properties(subject, c); i++)
 		failed |= json_array_append_new(properties,
 						json_pack("{ss si si}", "title", subject->properties[i].title,
 							  "held", c->held[i], "broken", c->broken[i]));
@@ -131,6 +134,8 @@ static int write_json(const void *summary, FILE *out, struct gn_err *err)
 
 	if (subject->options.live && !subject->metric)
 		failed |= json_object_update_new(all, live_members(s->o, s->r));
+	if (subject->options.observes)
+		failed |= json_object_set_new(all, "behavior", gn_reached_to_json(&s->r->behaviors));
 	if (failed || !all)
 		return gn_fail(err, -ENOMEM, "out of memory");
 	json_dumpf(all, out, JSON_INDENT(2));

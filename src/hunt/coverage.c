@@ -51,12 +51,32 @@ static int exclude_refused_kinds(struct gn_hunter *h, const struct gn_candidate 
 	return 0;
 }
 
+/* A failed or unjudged run is not kept, because most of its continuations would end in the same way. A fault
+ * without an effect is left out, but a failed operation may have had one. */
+static void count_behavior(struct gn_hunter *h, const struct gn_candidate *c,
+			   const struct gn_trial_outcome *o)
+{
+	json_auto_t *sightings = gn_journal_sightings(h->journal, o->notes.sightings);
+	struct gn_behaviors *b = &h->result->behaviors;
+	struct gn_kept_run run = { c->seed, c->faults };
+
+	for (uint32_t i = run.faults.n; i--;)
+		if (o->notes.futile >> i & 1 && run.faults.all[i].kind != GN_DRAWN_OPERATION)
+			gn_faults_remove(&run.faults, i, 1);
+	b->steered_runs += c->is_steered;
+	b->draws = GN_MAX(b->draws, c->number);
+	gn_behaviors_add(b, h->o->space, sightings, h->result->coverage.runs,
+			 o->broken || gn_hunter_leaves_data_unjudged(h, o) ? NULL : &run);
+}
+
 int gn_hunter_count_run(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o,
 			struct gn_err *err)
 {
 	struct gn_hunt_coverage *coverage = &h->result->coverage;
 
 	coverage->runs++;
+	if (o->notes.sightings)
+		count_behavior(h, c, o);
 	if (o->status == GN_TRIAL_COMPLETE) {
 		h->injected_kinds |= gn_faults_kinds(&c->faults);
 		count_faults(coverage, &c->faults);
@@ -67,6 +87,7 @@ int gn_hunter_count_run(struct gn_hunter *h, const struct gn_candidate *c, const
 				coverage->last_unjudged[i] = *o;
 		}
 		coverage->complete_with_faults += c->faults.n > 0;
+		coverage->has_unread_assertion |= o->notes.has_unread_assertion;
 		coverage->failovers += o->notes.deposing != 0;
 		coverage->held_with_faults |= c->faults.n ? o->held : 0;
 		coverage->recovered_late += o->extended && o->extended < c->extension && o->held;

@@ -102,7 +102,7 @@ static void draw_duration(struct draw *d, struct gn_drawn_fault *f)
 	const gn_time end = draw_time(d);
 	const uint32_t roll = below(d, 100);
 
-	if (gn_kind_rows[f->kind].flags & GN_IS_INSTANT)
+	if (gn_fault_is_instant(s, f))
 		f->duration = 0;
 	else if (roll < 20 && end >= f->at + low * GN_MSEC && end <= f->at + high * GN_MSEC)
 		f->duration = end - f->at;
@@ -123,7 +123,7 @@ static uint32_t any_target(struct draw *d)
 }
 
 /* Return a node that has @trait if possible. */
-static uint32_t draw_node(struct draw *d, uint32_t trait)
+static uint32_t draw_node(struct draw *d, uint64_t trait)
 {
 	const uint32_t roll = below(d, 100);
 	uint32_t node = any_target(d);
@@ -233,6 +233,8 @@ static void draw_targets(struct draw *d, struct gn_drawn_fault *f)
 	const uint32_t roll = below(d, 100), half = GN_MAX(s->n_targets / 2, 1u);
 
 	f->targets.n = f->peers.n = 0;
+	if (scope == GN_ON_CLIENTS || (scope == GN_ON_LINK && s->live && roll < 15))
+		return;
 	if (scope == GN_ON_LINK)
 		draw_link(d, f);
 	else if (s->roles[0] && s->role_kinds & 1u << f->kind && chance(d, 30))
@@ -282,6 +284,8 @@ static bool try_add(struct draw *d, enum gn_drawn_kind kind)
 
 	if (chance(d, 30))
 		draw_event(d);
+	if (kind == GN_DRAWN_OPERATION)
+		f.operation = below(d, d->t->n_operations);
 	f.at = draw_time(d);
 	draw_targets(d, &f);
 	draw_duration(d, &f);
@@ -351,8 +355,28 @@ void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_f
 		}
 	}
 	gn_faults_sort(ret);
-	if (s->triggers)
+	if (s->triggers & ~(1u << GN_ON_OUTPUT)) /* only feedback knows which lines a program prints */
 		draw_triggers(&(struct draw){ .s = s, .t = s->topology, .random = random, .faults = ret });
+}
+
+void gn_space_draw_load(const struct gn_space *s, struct gn_rand *random, struct gn_faults *f)
+{
+	if (!(s->kinds & 1u << GN_DRAWN_LOAD) || !f->n || !gn_one_in(random, 3))
+		return;
+	const bool is_history = gn_one_in(random, 3);
+	struct gn_drawn_fault load = { GN_DRAWN_LOAD, s->steady,
+				       .severity = (is_history ? 3u : 1u) + gn_one_in(random, 2) };
+	struct gn_faults loaded = *f;
+
+	loaded.n -= loaded.n == s->topology->hunt->max_faults;
+	load.duration = (s->until - s->steady) / GN_MSEC / (is_history ? 3 : 1) * GN_MSEC;
+	load.duration = GN_MIN(GN_MIN(load.duration, s->longest), gn_load_limit(s, load.severity));
+	for (uint32_t i = 0; is_history && i < loaded.n; i++)
+		loaded.all[i].at += load.duration;
+	loaded.all[loaded.n++] = load;
+	gn_faults_sort(&loaded);
+	if (loaded.n > 1 && gn_space_admits(s, &loaded))
+		*f = loaded;
 }
 
 /* Make one random change to d->faults, which may leave the space. */

@@ -4,10 +4,13 @@
 
 static struct gn_fault_counts shape_of(const struct gn_faults *f)
 {
-	struct gn_fault_counts counts = { { 0 } };
+	struct gn_fault_counts counts = { .operations = 0 };
 
-	for (uint32_t i = 0; i < f->n; i++)
+	for (uint32_t i = 0; i < f->n; i++) {
 		counts.of[f->all[i].kind]++;
+		if (f->all[i].kind == GN_DRAWN_OPERATION)
+			counts.operations |= UINT64_C(1) << f->all[i].operation;
+	}
 	return counts;
 }
 
@@ -17,7 +20,8 @@ const struct gn_known_shape *gn_hunter_known_shape_in(const struct gn_hunter *h,
 	const struct gn_fault_counts counts = shape_of(f);
 
 	for (size_t i = 0; i < h->n_shapes; i++) {
-		bool is_contained = h->shapes[i].finding->property == property;
+		bool is_contained = gn_finding_breaks(h->shapes[i].finding, property) &&
+				    !(h->shapes[i].counts.operations & ~counts.operations);
 
 		for (int kind = 0; is_contained && kind < GN_DRAWN_KINDS; kind++)
 			is_contained = h->shapes[i].counts.of[kind] <= counts.of[kind];
@@ -51,7 +55,8 @@ static bool remove_kind_of(struct gn_faults *f, const struct gn_fault_counts *sh
 		if (shape->of[kind])
 			kinds[n++] = kind;
 	for (uint32_t i = f->n; n && i--;)
-		if (f->all[i].kind == kinds[choice % n])
+		if (f->all[i].kind == kinds[choice % n] &&
+		    (f->all[i].kind != GN_DRAWN_OPERATION || shape->operations >> f->all[i].operation & 1))
 			gn_faults_remove(f, i, 1);
 	return n;
 }

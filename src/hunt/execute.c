@@ -134,7 +134,7 @@ static int find_missing(struct execution *e, struct gn_err *err)
 static struct gn_trial trial_of(const struct gn_hunter *h, const struct gn_candidate *c)
 {
 	return (struct gn_trial){ c->seed,
-				  c->duration - c->cut,
+				  gn_candidate_length(c),
 				  gn_space_format(h->o->space, &c->faults),
 				  .extension = c->extension,
 				  .decisive = c->decisive,

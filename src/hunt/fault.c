@@ -1,7 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include "hunt/fault.h"
 
+#include <ctype.h>
 #include <string.h>
+
+bool gn_is_drawn_pattern(const char *text)
+{
+	size_t n = 0;
+
+	while (text[n] &&
+	       (isalnum((unsigned char)text[n]) || strchr(*text == '/' ? " -_./*" : " -", text[n])))
+		n++;
+	return !text[n] && n < GN_DRAWN_PATTERN;
+}
 
 uint32_t gn_faults_kinds(const struct gn_faults *f)
 {
@@ -59,8 +70,9 @@ bool gn_faults_equal(const struct gn_faults *a, const struct gn_faults *b)
 		const struct gn_drawn_fault *x = &a->all[i], *y = &b->all[i];
 
 		if (x->kind != y->kind || x->at != y->at || x->duration != y->duration ||
-		    x->severity != y->severity || memcmp(&x->when, &y->when, sizeof(x->when)) ||
-		    !are_equal(&x->targets, &y->targets) || !are_equal(&x->peers, &y->peers))
+		    x->severity != y->severity || x->operation != y->operation ||
+		    memcmp(&x->when, &y->when, sizeof(x->when)) || !are_equal(&x->targets, &y->targets) ||
+		    !are_equal(&x->peers, &y->peers))
 			return false;
 	}
 	return a->n == b->n;

@@ -5,7 +5,7 @@
 #include "config/hunt_keys.h"
 #include "topo/trigger.h"
 
-enum { GN_TARGETS_MAX = 32 };
+enum { GN_TARGETS_MAX = 32, GN_DRAWN_PATTERN = 63 };
 
 /* Targets that are chosen by their role when the fault is due. Any other target is a node ID. */
 #define GN_TARGET_LEADER   (GN_NONE - 2)
@@ -28,12 +28,17 @@ struct gn_drawn_fault {
 	struct gn_targets targets, peers;
 	/* An index into the kind's amounts, such as 10, 30 and 60 % of loss. 0 is the mildest. */
 	uint32_t severity;
-	/* Unless .count is 0, the fault waits from @at on for that many events. Writes and syncs are those of
-	 * the targets, and the state is that of a leader. */
+	uint32_t operation; /* for that kind, an index into the topology's operations */
+	/* Unless .count is 0, the fault waits from @at on for that many events. Without a .node, writes and
+	 * syncs are those of the targets. Without a .pattern, they concern any file, and the state is that of
+	 * a leader. */
 	struct gn_drawn_trigger {
 		enum gn_trigger_kind kind;
 		uint32_t count, client;
 		uint32_t within_ms; /* the longest wait, or 0 for that of the search space */
+		uint32_t node;
+		bool has_node;
+		char pattern[GN_DRAWN_PATTERN];
 	} when;
 };
 
@@ -42,6 +47,9 @@ struct gn_faults {
 	uint32_t n;
 	struct gn_drawn_fault all[GN_FAULTS_MAX];
 };
+
+/* Return whether the untrusted @text is fit for the pattern of a drawn trigger. */
+bool gn_is_drawn_pattern(const char *text);
 
 /* Return the mask of the kinds in @f, with the bit 1 << kind for each. */
 uint32_t gn_faults_kinds(const struct gn_faults *f);

@@ -241,7 +241,7 @@ static int first_failing(void *context, const struct gn_candidate *c, uint32_t n
 	for (uint32_t i = 0; i < n; i++)
 		quorums[i] = quorum_for(v, is_removal[i]);
 	const int first = first_accepted(v, c, quorums, n, err);
-	const gn_dur step = c->duration - c->cut + v->f->outcome.extended;
+	const gn_dur step = gn_candidate_length(c) + v->f->outcome.extended;
 
 	v->planned += v->h->is_exact ? step / VIRTUAL_SPEED : (uint32_t)first < n ? 2 * step : step;
 	if ((uint32_t)first >= n)
@@ -315,7 +315,10 @@ static int shorten_run(struct investigation *v, struct gn_err *err)
 
 static bool is_wrong_data(const struct gn_hunter *h, uint32_t property)
 {
-	return property != GN_NONE && gn_property_is_about_data(&h->o->subject->properties[property]);
+	const struct gn_subject *s = h->o->subject;
+
+	return property != GN_NONE &&
+	       (property == s->assertion || gn_property_is_about_data(&s->properties[property]));
 }
 
 /* Only runs under load have failed, @loaded among them. Repeat the schedule while no other run is in
@@ -473,6 +476,15 @@ static int measure_variations(struct investigation *v, struct gn_err *err)
 	return r == -ECANCELED && !v->h->result->interrupted ? 0 : r;
 }
 
+/* Let @f explain the other properties that its schedule breaks, so that they need no shrinking. */
+static void add_other_properties(const struct gn_hunter *h, struct gn_finding *f)
+{
+	for (uint32_t p = 0; h->live && f->property != GN_NONE && p < h->o->subject->n_properties; p++)
+		if (p != f->property && gn_outcome_breaks(&f->outcome, p) &&
+		    gn_hunter_has_waited(h, &f->shrunk, &f->outcome, p))
+			f->also |= UINT64_C(1) << p;
+}
+
 /* @ended is the result of the work on the finding. */
 static int add_finding(struct investigation *v, int ended, struct gn_err *err)
 {
@@ -480,6 +492,8 @@ static int add_finding(struct investigation *v, int ended, struct gn_err *err)
 
 	f->is_unconfirmed = false;
 	f->is_unfinished = ended;
+	add_other_properties(v->h, f);
+	v->h->explained |= f->also;
 	if (f->is_unfinished)
 		snprintf(f->name, sizeof(f->name), GN_UNFINISHED_NAME);
 	else if (v->futile)
@@ -539,8 +553,13 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_
 
 	if (!r && !h->is_exact && (f->shrunk.faults.n || f->outcome.notes.is_strained))
 		r = measure_recurrence(&v, err);
-	if (!r && !f->is_unconfirmed)
+	if (!r && !f->is_unconfirmed && !h->has_shrunk) {
 		r = shrink(&v, &same, err);
+		h->has_shrunk = h->live && !same;
+		h->explained |= same ? same->also : 0;
+	} else if (!r && h->is_exact) {
+		r = drop_futile_faults(&v, err);
+	}
 	h->phase = "repeating";
 	gn_hunter_choose_name(h, f->property, 0, f);
 	if (!r && !same && !(may_be_chance && f->is_unconfirmed))
@@ -556,7 +575,7 @@ int gn_hunter_complete_finding(struct gn_hunter *h, double threshold, struct gn_
 		gn_hunter_add_shape(h, &v.before[GN_SHRINK_SIMPLIFY].faults, same);
 	else if (v.is_overload)
 		dismiss_overload(h, f);
-	else if (may_be_chance && !f->failures && !(r && is_wrong_data(h, f->property)))
+	else if (may_be_chance && !f->failures && !(r && (h->is_exact || is_wrong_data(h, f->property))))
 		saved = gn_hunter_add_unconfirmed(h, &seen, failed ? NULL : err);
 	else
 		saved = add_finding(&v, r, failed ? NULL : err);

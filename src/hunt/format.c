@@ -33,6 +33,33 @@ static void put_time(const char *key, gn_dur time, FILE *out)
 	fputs(time ? gn_unit_format(GN_QUANTITY_DURATION, time, text) : "0s", out);
 }
 
+/* Another node of the group may show the same behavior first. Return: that group, or NULL. */
+static const struct gn_group *watched_group(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	if (!f->when.count || !f->when.has_node || !*f->when.pattern)
+		return NULL;
+	const struct gn_group *g = gn_group_of(s->topology, f->when.node);
+
+	for (uint32_t v = g->first; v < g->first + g->count; v++)
+		if (!(s->traits[v] & 1u << f->kind) || !gn_target_program(s->topology, v))
+			return NULL;
+	return g->count > 1 ? g : NULL;
+}
+
+/* Return whether @f can hit whichever node fires its trigger. Its peers are then all other nodes of the
+ * group. */
+static bool follows_trigger(const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	const struct gn_group *g = watched_group(s, f);
+	const struct gn_targets *peers = &f->peers;
+
+	if (!g || f->targets.n != 1 || f->targets.all[0] != f->when.node || s->max_broken ||
+	    f->kind == GN_DRAWN_OPERATION)
+		return false;
+	return !peers->n || (gn_kind_rows[f->kind].scope == GN_ON_SETS && peers->n == g->count - 1 &&
+			     peers->all[0] >= g->first && peers->all[peers->n - 1] < g->first + g->count);
+}
+
 /* A fault that waits for an election acts on the winner, because the old leader may still claim its role. */
 static void put_targets(const struct gn_space *s, const struct gn_drawn_fault *f, const struct gn_targets *t,
 			bool as_list, FILE *out)
@@ -46,7 +73,7 @@ static void put_targets(const struct gn_space *s, const struct gn_drawn_fault *f
 	for (uint32_t i = 0; i < t->n; i += g ? g->count : 1) {
 		g = gn_whole_group(topology, t, i);
 		fputs(i ? ", " : "", out);
-		if (gn_is_role(t->all[i]) && f->when.count) {
+		if ((gn_is_role(t->all[i]) && f->when.count) || follows_trigger(s, f)) {
 			fputs("{triggered: true}", out);
 		} else if (gn_is_role(t->all[i])) {
 			fputs("{state: ", out);
@@ -95,6 +122,8 @@ static void put_variable(const struct writer *w, const struct gn_drawn_fault *f,
 
 	if (name == 'T' || name == 'S') {
 		put_targets(s, f, &f->targets, name == 'S', out);
+	} else if (name == 'P' && f->peers.n && follows_trigger(s, f)) {
+		put_string(gn_group_of(s->topology, f->when.node)->name, out);
 	} else if (name == 'P' && f->peers.n) {
 		put_targets(s, f, &f->peers, false, out);
 	} else if (name == 'P' && row->scope == GN_ON_LINK) {
@@ -105,6 +134,10 @@ static void put_variable(const struct writer *w, const struct gn_drawn_fault *f,
 		put_template(w, f, f->targets.n ? "[$T, $P]" : "network", out);
 	} else if (name == 'A') {
 		put_template(w, f, row->amounts[f->severity], out);
+	} else if (name == 'O') {
+		put_string(s->topology->operations[f->operation].name, out);
+	} else if (name == 'U') {
+		put_template(w, f, f->duration ? ", for: $D" : "", out);
 	} else if (name == 'J') {
 		fputs(w->has_jitter ? ", jitter: 0ms" : "", out);
 	} else if (name == 'F') {
@@ -132,8 +165,15 @@ static void put_entry(const struct writer *w, const struct gn_drawn_fault *f, FI
 
 static void put_trigger(const struct gn_space *s, const struct gn_drawn_fault *f, FILE *out)
 {
+	const struct gn_group *g = watched_group(s, f);
+	char name[GN_NODE_NAME_MAX + 1];
+
 	fprintf(out, "when: {%s: ", gn_trigger_schema.keys[f->when.kind].name);
-	if (gn_trigger_holds_call(f->when.kind)) {
+	if (f->when.has_node) {
+		put_string(*f->when.pattern ? f->when.pattern : "/", out);
+		fputs(", node: ", out);
+		put_string(g ? g->name : gn_node_name(s->topology, f->when.node, name), out);
+	} else if (gn_trigger_holds_call(f->when.kind)) {
 		fputs("/, node: ", out);
 		put_targets(s, f, &f->targets, false, out);
 	} else {

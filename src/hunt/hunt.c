@@ -13,7 +13,7 @@
 static void remove_outdated_files(const char *dir)
 {
 	static const char *const names[] = { GN_UNFINISHED_NAME ".yaml", GN_UNFINISHED_NAME, "hunt.json",
-					     "junit.xml" };
+					     "junit.xml", "report.md" };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(names); i++) {
 		GN_CLEANUP(gn_free_p) char *path = gn_format("%s/%s", dir, names[i]);
@@ -51,6 +51,9 @@ static int finish(struct gn_hunter *h, int ended, struct gn_err *err)
 	const int committed = gn_journal_commit(h->journal, h->result->spent, r ? NULL : err);
 
 	r = r ? r : committed;
+	if (!r && h->o->subject->options.observes)
+		r = gn_corpus_save(&h->result->behaviors, h->o->space->topology, h->o->dir, err)
+			    ?: gn_reached_save(&h->result->behaviors, h->o->dir, err);
 	return r ? r : gn_hunt_save_summaries(h->o, h->result, err);
 }
 
@@ -68,14 +71,18 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 	GN_CLEANUP(gn_free_p) char *kept = gn_format("%s/" GN_KEPT_RUNS, o->dir);
 	int r = gn_journal_open(o, &h.journal, &h.spent_before, err) ?: gn_mkdir_parents(kept, err);
 
+	if (!r && h.spent_before)
+		gn_log(GN_LOG_INFO, "resuming the hunt in %s%s", o->dir,
+		       o->corpus ? "; --inherit applies only to a new hunt, which --fresh starts" : "");
+	r = r
+		    ?: gn_corpus_inherit(&ret->behaviors, o->space->topology, o->dir,
+					 h.spent_before ? NULL : o->corpus, err);
 	if (!r) {
-		if (h.spent_before)
-			gn_log(GN_LOG_INFO, "resuming the hunt in %s", o->dir);
 		remove_outdated_files(o->dir);
 		GN_CLEANUP(gn_cleaner_dismiss)
 		struct gn_cleaner guard GN_UNUSED = gn_result_dir_guard(o->dir, false);
 
-		h.pool = h.live && !o->executor ? gn_live_pool_new(o, h.journal) : NULL;
+		h.pool = h.live && !o->executor ? gn_live_pool_new(o, h.journal, &ret->behaviors) : NULL;
 		r = o->subject->metric ? gn_hunter_maximize(&h, err)
 		    : h.pool	       ? gn_hunter_search_with_pool(&h, err)
 				       : gn_hunter_search_in_batches(&h, err);

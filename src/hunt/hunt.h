@@ -3,7 +3,7 @@
  * topology file. See gossipnet-hunt(7). */
 #pragma once
 
-#include "hunt/space.h"
+#include "hunt/behavior.h"
 #include "hunt/trial.h"
 #include "report/report.h"
 #include "study/execution/work.h"
@@ -19,6 +19,7 @@ struct gn_hunt_options {
 	const struct gn_subject *subject;
 	struct gn_space *space;
 	const char *dir;		 /* is created or resumed; another hunt in it is moved aside */
+	json_t *corpus;			 /* from which a new hunt starts, or NULL */
 	bool fresh;			 /* never resume */
 	uint64_t limits[GN_HUNT_LIMITS]; /* the time is in ns; UINT64_MAX means no limit */
 	bool is_strict;			 /* a budget that is too short for the openings is a failure */
@@ -36,7 +37,7 @@ struct gn_candidate {
 	struct gn_faults faults;
 	uint64_t seed;
 	gn_dur duration;
-	gn_dur cut;	     /* the run is this much shorter than @duration, because its faults end early */
+	int64_t cut;	     /* the run is this much shorter than @duration; see gn_space_spare_time() */
 	gn_dur extension;    /* as in struct gn_trial */
 	uint64_t decisive;   /* as in struct gn_trial */
 	uint32_t attempt;    /* distinguishes the repetitions of a run */
@@ -44,11 +45,18 @@ struct gn_candidate {
 	gn_dur probe;	     /* as in struct gn_trial */
 	uint32_t number;     /* from which a run of the search was drawn */
 	uint32_t variation;  /* as in struct gn_trial */
+	bool is_steered;
 };
+
+static inline gn_dur gn_candidate_length(const struct gn_candidate *c)
+{
+	return (gn_dur)((int64_t)c->duration - c->cut);
+}
 
 /* A schedule that breaks a property, or the worst case of a metric. */
 struct gn_finding {
 	uint32_t property; /* GN_NONE for a worst case */
+	uint64_t also;	   /* mask of the other properties that the shrunk schedule of a live hunt breaks */
 	char name[64];	   /* of the file, without .yaml, and of the result directory */
 	struct gn_candidate shrunk;
 	uint32_t run, n_drawn; /* the run that revealed the finding, from 1, and its number of faults */
@@ -63,6 +71,11 @@ struct gn_finding {
 	struct gn_trial_outcome outcome; /* of a run of the shrunk schedule */
 };
 
+static inline bool gn_finding_breaks(const struct gn_finding *f, uint32_t property)
+{
+	return f->property == property || (property != GN_NONE && f->also >> property & 1);
+}
+
 /* What the runs of the search have exercised. Shrinking does not count. */
 struct gn_hunt_coverage {
 	uint32_t runs, invalid, refused, complete_with_faults;
@@ -70,7 +83,8 @@ struct gn_hunt_coverage {
 	uint32_t uninvestigated; /* failures that the hunt had no time to investigate */
 	uint32_t premature;	 /* failures that only the missing pace could tell from slowness */
 	uint32_t overloads;	 /* failures that occurred only beside the hunt's other runs */
-	uint32_t failovers;	 /* runs in which a fault deposed a leader */
+	bool has_unread_assertion;
+	uint32_t failovers;			  /* runs in which a fault deposed a leader */
 	uint64_t held_with_faults, recovers_late; /* masks of properties */
 	uint64_t faults[GN_DRAWN_KINDS];
 	uint32_t overlapped[GN_DRAWN_KINDS]; /* mask of the kinds that were active at the same time */
@@ -107,7 +121,8 @@ struct gn_hunt_result {
 	struct gn_finding findings[GN_FINDINGS_MAX], unconfirmed[GN_FINDINGS_MAX];
 	uint32_t n_findings, n_unconfirmed;
 	struct gn_hunt_coverage coverage;
-	gn_dur spent; /* includes the time before an interruption */
+	struct gn_behaviors behaviors; /* the caller releases them */
+	gn_dur spent;		       /* includes the time before an interruption */
 	bool interrupted;
 	bool is_cut_short; /* the hunt ended during the work on a failure */
 };

@@ -8,6 +8,7 @@
 /* The number of faults of each kind in a schedule. */
 struct gn_fault_counts {
 	uint8_t of[GN_DRAWN_KINDS];
+	uint64_t operations; /* mask of the indexes of those that occur */
 };
 
 /* The shape of a schedule that is known to break a property. */
@@ -18,10 +19,13 @@ struct gn_known_shape {
 
 enum { GN_SHARED_RUN_MAX = 8 };
 
-/* A run of the search before it is drawn. The number 0 has no faults. */
+/* A run of the search. The number 0 has no faults. Only a run that feedback has steered is drawn in advance.
+ */
 struct gn_planned_run {
 	uint32_t number, attempt;
 	uint8_t n_openings, openings[GN_SHARED_RUN_MAX];
+	bool awaits_feedback, is_steered;
+	struct gn_kept_run steered;
 };
 
 struct gn_hunter {
@@ -46,6 +50,8 @@ struct gn_hunter {
 	size_t n_agenda, cap_agenda;
 	uint32_t next_number; /* of the random run that follows the agenda */
 	char *baseline;	      /* the result of a passing run without faults, or NULL */
+	bool has_shrunk;      /* the latest run of a live search */
+	uint64_t explained;   /* mask of the properties of that run that need no investigation */
 	struct gn_known_shape *shapes;
 	size_t n_shapes, cap_shapes;
 };
@@ -156,11 +162,13 @@ void gn_agenda_reset(struct gn_hunter *h);
 /* Return the run that the search will count after @ahead others. */
 struct gn_planned_run gn_agenda_peek(struct gn_hunter *h, uint32_t ahead);
 
-/* Draw the faults of @run. */
-void gn_agenda_draw(const struct gn_space *s, const struct gn_planned_run *run, struct gn_faults *ret);
+void gn_agenda_draw(const struct gn_space *s, const struct gn_planned_run *run, struct gn_kept_run *ret);
 
 /* Remove the run @c, and record what its outcome @o shows about its openings. */
 void gn_agenda_record(struct gn_hunter *h, const struct gn_candidate *c, const struct gn_trial_outcome *o);
+
+/* Return whether @o says nothing about data that other runs could judge, as when a read-back has failed. */
+bool gn_hunter_leaves_data_unjudged(const struct gn_hunter *h, const struct gn_trial_outcome *o);
 
 /* Queue the openings that are neither judged nor queued. */
 void gn_agenda_refill(struct gn_hunter *h);

@@ -11,7 +11,8 @@ static const char schema[] =
 	"CREATE TABLE IF NOT EXISTS meta(key TEXT PRIMARY KEY, value);"
 	"CREATE TABLE IF NOT EXISTS trial(hash INTEGER UNIQUE, status INTEGER, held INTEGER, broken INTEGER,"
 	" value REAL, censored INTEGER, reasons TEXT, seed INTEGER, duration_ns INTEGER, faults TEXT,"
-	" extended_ns INTEGER, notes BLOB);";
+	" extended_ns INTEGER, notes BLOB);"
+	"CREATE TABLE IF NOT EXISTS sightings(id INTEGER PRIMARY KEY, json TEXT);";
 
 static const char *const used_keys[GN_HUNT_LIMITS] = {
 	[GN_HUNT_RUNS] = "used_runs", [GN_HUNT_TIME] = "used_ns", [GN_HUNT_FINDINGS] = "used_findings"
@@ -186,6 +187,21 @@ int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t 
 
 	sqlite3_reset(j->add);
 	return r;
+}
+
+int gn_journal_add_sightings(struct gn_journal *j, const char *text, int64_t *ret, struct gn_err *err)
+{
+	if (gn_db_execute(j->db, "INSERT INTO sightings VALUES(NULL, ?)", GN_ROW(gn_text(text)), NULL))
+		return db_fail(j, err);
+	*ret = sqlite3_last_insert_rowid(j->db);
+	return 0;
+}
+
+json_t *gn_journal_sightings(struct gn_journal *j, int64_t id)
+{
+	GN_EACH_OPTIONAL_ROW (q, j->db, "SELECT json FROM sightings WHERE id = ?", GN_ROW(gn_integer(id)))
+		return json_loads(gn_db_string(q, 0), 0, NULL);
+	return NULL;
 }
 
 int gn_journal_commit(struct gn_journal *j, gn_dur spent, struct gn_err *err)

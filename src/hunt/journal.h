@@ -19,6 +19,11 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 int gn_journal_add(struct gn_journal *j, const struct gn_trial *trial, uint32_t attempt,
 		   const struct gn_trial_outcome *o, struct gn_err *err);
 
+/* Store the JSON @text of a trial's sightings under the new ID *@ret. */
+int gn_journal_add_sightings(struct gn_journal *j, const char *text, int64_t *ret, struct gn_err *err);
+/* Return the sightings with @id, or NULL. */
+json_t *gn_journal_sightings(struct gn_journal *j, int64_t id);
+
 /* Make the added outcomes durable, with the time that the hunt has used. */
 int gn_journal_commit(struct gn_journal *j, gn_dur spent, struct gn_err *err);
 

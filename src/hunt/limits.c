@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Tests whether faults lie within the limits of a search space, by their targets, triggers and times. */
 #include "hunt/kinds.h"
+#include "topo/client.h"
 #include "topo/hunt.h"
+#include "topo/programs/programs.h"
 
-static uint32_t traits_of(const struct gn_space *s, uint32_t target)
+static uint64_t traits_of(const struct gn_space *s, uint32_t target)
 {
 	if (gn_is_role(target))
 		return s->roles[target - GN_TARGET_LEADER] ? s->role_kinds | GN_TRAIT_TARGET | GN_TRAIT_HOST
@@ -11,7 +13,7 @@ static uint32_t traits_of(const struct gn_space *s, uint32_t target)
 	return target < s->topology->n_nodes ? s->traits[target] : 0;
 }
 
-static uint32_t count_with(const struct gn_space *s, const struct gn_targets *t, uint32_t trait)
+static uint32_t count_with(const struct gn_space *s, const struct gn_targets *t, uint64_t trait)
 {
 	uint32_t n = 0;
 
@@ -79,10 +81,33 @@ static bool are_sets(const struct gn_space *s, const struct gn_drawn_fault *f)
 	return count_with(s, &f->peers, GN_TRAIT_HOST) == f->peers.n;
 }
 
+/* A role can stand for any node with a state. */
+static bool suits_operation(const struct gn_topology *t, const struct gn_drawn_fault *f)
+{
+	const struct gn_user_operation *o = &t->operations[f->operation];
+
+	if (!gn_has_role(&f->targets))
+		return f->targets.n == 1 && gn_operation_has_node(o, f->targets.all[0]);
+	for (uint32_t v = 0; v < t->n_nodes; v++)
+		if (t->nodes[v].program && t->nodes[v].program->n_states && !gn_operation_has_node(o, v))
+			return false;
+	return true;
+}
+
+static bool may_shape_all_paths(const struct gn_space *s)
+{
+	return s->live && gn_is_pairwise(s->topology) && !s->max_broken && !s->topology->hunt->n_targets;
+}
+
 static bool has_valid_targets(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
 	const uint32_t suitable = count_with(s, &f->targets, 1u << f->kind);
 
+	if (!f->targets.n && !f->peers.n)
+		return gn_kind_rows[f->kind].scope == GN_ON_CLIENTS ||
+		       (gn_kind_rows[f->kind].verb == GN_ACTION_SET && may_shape_all_paths(s));
+	if (f->kind == GN_DRAWN_OPERATION && !suits_operation(s->topology, f))
+		return false;
 	if (!suitable || (gn_has_role(&f->targets) && suitable > 1))
 		return false;
 	switch (gn_kind_rows[f->kind].scope) {
@@ -95,6 +120,8 @@ static bool has_valid_targets(const struct gn_space *s, const struct gn_drawn_fa
 		return suitable == f->targets.n && are_sets(s, f);
 	case GN_ON_LINK:
 		return suitable == f->targets.n && are_link_ends(s, f);
+	case GN_ON_CLIENTS:
+		break;
 	}
 	return false;
 }
@@ -104,6 +131,17 @@ static bool has_valid_trigger(const struct gn_space *s, const struct gn_drawn_fa
 {
 	if (!f->when.count)
 		return true;
+	if (gn_kind_rows[f->kind].scope == GN_ON_CLIENTS || !(s->triggers & 1u << f->when.kind))
+		return false;
+	if (f->when.has_node)
+		return !gn_has_role(&f->targets) && gn_target_program(s->topology, f->when.node) &&
+		       f->when.kind != GN_ON_ACKNOWLEDGED &&
+		       (f->when.kind != GN_ON_STATE ||
+			gn_reports_states(s->topology, f->when.node, f->when.pattern));
+	if (f->when.kind == GN_ON_OUTPUT)
+		return false;
+	if (!f->targets.n)
+		return !gn_trigger_holds_call(f->when.kind);
 	if (gn_has_role(&f->targets))
 		return f->when.kind == GN_ON_STATE && f->targets.all[0] == GN_TARGET_LEADER && !f->peers.n;
 	for (uint32_t i = 0; gn_trigger_holds_call(f->when.kind) && i < f->targets.n; i++)
@@ -140,18 +178,42 @@ static bool overlap(struct gn_period a, struct gn_period b)
 	return a.from < b.until && b.from < a.until;
 }
 
+/* The cost of a run grows with its requests. */
+gn_dur gn_load_limit(const struct gn_space *s, uint32_t severity)
+{
+	enum { RATE_MAX = 2000, GROWTH_MAX = 5 };
+	const uint64_t factor = strtoul(gn_kind_rows[GN_DRAWN_LOAD].amounts[severity], NULL, 10) / 100;
+	const struct gn_topology *t = s->topology;
+	uint64_t rate = 0;
+
+	for (uint32_t i = 0; i < t->n_clients; i++)
+		rate += t->clients[i].interval
+				? factor * t->clients[i].n_nodes * GN_SEC / t->clients[i].interval
+				: 0;
+	return rate > RATE_MAX ? 0
+			       : (s->until - s->from) / GN_MSEC * GROWTH_MAX / GN_MAX(factor, 1u) * GN_MSEC;
+}
+
 static bool has_valid_times(const struct gn_space *s, const struct gn_drawn_fault *f)
 {
 	if (f->at < s->from || f->at >= s->until || f->duration > s->longest ||
 	    period_of(s, f).until > s->until)
 		return false;
-	if (gn_kind_rows[f->kind].flags & GN_IS_INSTANT)
+	if (gn_fault_is_instant(s, f))
 		return !f->duration;
+	if (f->kind == GN_DRAWN_LOAD && f->duration > gn_load_limit(s, f->severity))
+		return false;
 	return f->duration >= s->shortest &&
 	       (f->kind != GN_DRAWN_FLAP || f->duration >= 2 * gn_flaps_of(f) * GN_MSEC);
 }
 
-/* Drawn partitions conflict with each other too, because a partition replaces an earlier one. */
+/* A partition replaces an earlier one. The undo of an operation need not work while another is in effect. */
+static bool are_exclusive(const struct gn_drawn_fault *a, const struct gn_drawn_fault *b)
+{
+	return a->kind == b->kind && a->duration && b->duration &&
+	       (a->kind == GN_DRAWN_PARTITION || a->kind == GN_DRAWN_OPERATION);
+}
+
 static bool has_conflict(const struct gn_space *s, const struct gn_faults *f, uint32_t i)
 {
 	const struct gn_period period = period_of(s, &f->all[i]);
@@ -159,8 +221,8 @@ static bool has_conflict(const struct gn_space *s, const struct gn_faults *f, ui
 	for (size_t k = 0; k < s->n_reserved; k++)
 		if (s->reserved[k].kinds & 1u << f->all[i].kind && overlap(period, s->reserved[k].period))
 			return true;
-	for (uint32_t k = 0; f->all[i].kind == GN_DRAWN_PARTITION && k < i; k++)
-		if (f->all[k].kind == GN_DRAWN_PARTITION && overlap(period, period_of(s, &f->all[k])))
+	for (uint32_t k = 0; k < i; k++)
+		if (are_exclusive(&f->all[i], &f->all[k]) && overlap(period, period_of(s, &f->all[k])))
 			return true;
 	return false;
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 
@@ -36,7 +37,7 @@ struct job {
 	uint64_t number;
 	gn_time begun;
 	pid_t pid;
-	int socket;
+	int socket, sightings; /* the latter is a file, because they do not fit into a message */
 };
 
 struct reply {
@@ -48,6 +49,7 @@ struct reply {
 struct gn_live_pool {
 	const struct gn_hunt_options *o;
 	struct gn_journal *journal;
+	struct gn_behaviors *known;
 	char *scratch; /* holds one directory for each job */
 	struct job jobs[GN_HUNT_PARALLEL_MAX];
 	uint32_t n, peak;
@@ -186,6 +188,28 @@ static char *directory_of(const struct gn_live_pool *p, const struct job *j)
 	return gn_format("%s/%" PRIu64, p->scratch, j->number);
 }
 
+/* The outcome of a trial counts even without its sightings. */
+static void send_sightings(const struct gn_live_pool *p, const struct job *j, const char *dir)
+{
+	struct gn_err why = { "out of memory" };
+	json_auto_t *sightings = gn_sightings_read(dir, p->known, &why);
+	GN_CLEANUP(gn_free_p) char *text = json_dumps(sightings, JSON_COMPACT);
+
+	if (!text || dprintf(j->sightings, "%s", text) < 0)
+		gn_log(GN_LOG_WARNING, "cannot observe the behavior in a run: %s", why.text);
+}
+
+static int receive_sightings(const struct gn_live_pool *p, const struct job *j, int64_t *ret,
+			     struct gn_err *err)
+{
+	const off_t size = lseek(j->sightings, 0, SEEK_END);
+	GN_CLEANUP(gn_free_p) char *text = size > 0 ? gn_alloc((size_t)size + 1, 1) : NULL;
+
+	return text && pread(j->sightings, text, (size_t)size, 0) == size
+		       ? gn_journal_add_sightings(p->journal, text, ret, err)
+		       : 0;
+}
+
 static void execute_job(const struct gn_live_pool *p, const struct job *j, const char *keep)
 {
 	GN_CLEANUP(gn_free_p) char *dir = directory_of(p, j);
@@ -196,6 +220,9 @@ static void execute_job(const struct gn_live_pool *p, const struct job *j, const
 	a.error = gn_mkdir_parents(p->scratch, &a.why);
 	if (!a.error)
 		a.error = gn_trial_run(p->o->subject, &trial, dir, &a.outcome, &a.why);
+	if (keep && !a.error && p->o->subject->options.observes && !trial.captures &&
+	    a.outcome.status == GN_TRIAL_COMPLETE)
+		send_sightings(p, j, dir);
 	if (keep && !a.error && gn_trial_is_notable(&trial, &a.outcome)) {
 		gn_tree_remove(keep);
 		if (rename(dir, keep))
@@ -217,14 +244,19 @@ int gn_live_pool_offer(struct gn_live_pool *p, const struct gn_trial *trial, uin
 			return 0;
 	has_space(p);
 	*j = (struct job){ *trial, attempt, is_search, .number = p->started++, .begun = gn_now() };
+	GN_CLEANUP(gn_close_p) int sightings = memfd_create("sightings", MFD_CLOEXEC);
+
+	if (sightings < 0)
+		return gn_fail(err, -errno, "cannot start a hunt worker: %m");
 	j->pid = gn_spawn(&(struct gn_spawn_options){ .name = "a hunt worker",
 						      .death_signal = SIGKILL,
 						      .new_session = true,
-						      .keep = GN_FDS(0, 1, 2),
+						      .keep = GN_FDS(0, 1, 2, sightings),
 						      .ret_socket = &j->socket },
 			  err);
 	if (j->pid < 0)
 		return j->pid;
+	j->sightings = gn_steal_fd(&sightings);
 	if (!j->pid) {
 		execute_job(p, j, trial->keep);
 		_exit(EXIT_SUCCESS);
@@ -244,6 +276,7 @@ static void end_job(struct gn_live_pool *p, struct job *j)
 	gn_kill_and_reap(j->pid);
 	gn_trial_remove_files(dir);
 	close(j->socket);
+	close(j->sightings);
 	free((char *)j->trial.faults);
 	*j = p->jobs[--p->n];
 }
@@ -253,9 +286,10 @@ static int collect(struct gn_live_pool *p, struct job *j, struct gn_err *err)
 	struct reply a = { -EIO, .why = { "its worker process died" } };
 
 	recv(j->socket, &a, sizeof(a), 0);
-	const int r = a.error ? gn_trial_fail(&j->trial, a.error, a.why.text, err)
-			      : gn_journal_add(p->journal, &j->trial, j->attempt, &a.outcome, err);
+	int r = a.error ? gn_trial_fail(&j->trial, a.error, a.why.text, err)
+			: receive_sightings(p, j, &a.outcome.notes.sightings, err);
 
+	r = r ? r : gn_journal_add(p->journal, &j->trial, j->attempt, &a.outcome, err);
 	adapt_limit(p, j, a.outcome.status);
 	end_job(p, j);
 	return r;
@@ -319,12 +353,14 @@ bool gn_live_pool_is_empty(const struct gn_live_pool *p)
 	return !p->n || (p->n == 1 && p->jobs->trial.probe);
 }
 
-struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal)
+struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal,
+				      struct gn_behaviors *known)
 {
 	struct gn_live_pool *p = gn_alloc(1, sizeof(*p));
 
 	p->o = o;
 	p->journal = journal;
+	p->known = known;
 	p->scratch = gn_format("%s/scratch", o->dir);
 	p->ceiling = o->has_cores ? o->cores : GN_HUNT_PARALLEL_MAX;
 	set_limit(p, FIRST_LIMIT_PER_CPU * o->cores);

@@ -10,7 +10,8 @@
 
 struct gn_live_pool;
 
-struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal);
+struct gn_live_pool *gn_live_pool_new(const struct gn_hunt_options *o, struct gn_journal *journal,
+				      struct gn_behaviors *known);
 /* Kill all trials, and remove their files. @p may be NULL. */
 void gn_live_pool_free(struct gn_live_pool *p);
 

@@ -61,7 +61,9 @@ uint64_t gn_hunter_premature_failures(const struct gn_hunter *h, const struct gn
 		return 0;
 	for (uint32_t p = 0; p < s->n_properties; p++) {
 		eventual |= (uint64_t)s->properties[p].is_eventual << p;
-		proofs |= (uint64_t)(p == s->crash || gn_property_is_about_data(&s->properties[p])) << p;
+		proofs |= (uint64_t)(p == s->crash || p == s->assertion ||
+				     gn_property_is_about_data(&s->properties[p]))
+			  << p;
 	}
 	return o->broken & eventual ? o->broken & ~proofs : 0;
 }
@@ -77,6 +79,7 @@ void gn_hunter_apply_pace(struct gn_hunter *h, const struct gn_trial_outcome *o)
 	gn_make_printable(p->obstacle.text);
 	p->has_restarted = !gn_space_fits(h->o->space, &p->pace);
 	p->is_pending = false;
+	h->o->space->failover = gn_pace_known(p->pace.failover); /* only steered runs depend on it alone */
 	if (p->has_restarted) {
 		gn_space_fit(h->o->space, &p->pace);
 		gn_agenda_reset(h);

@@ -40,7 +40,7 @@ enum timing {
 
 struct step {
 	enum gn_drawn_kind kind;
-	uint32_t severity;
+	uint32_t severity; /* or the index of an operation */
 	enum victim victim;
 	enum timing timing;
 };
@@ -62,6 +62,10 @@ static const struct scenario {
 	{ "step the leader's clock back", { { GN_DRAWN_CLOCK, 3, LEADER, LONG } } },
 	{ "stall the leader's syncs", { { GN_DRAWN_SLOW_DISK, 3, LEADER, LONG } } },
 	{ "restart the leader", { { GN_DRAWN_KILL, 0, LEADER, BRIEF } } },
+	/* The log is compacted while a member lacks it. */
+	{ "restart a follower under a high load",
+	  { { GN_DRAWN_KILL, 0, FOLLOWER, LONG }, { GN_DRAWN_LOAD, 2, ALL, ALONGSIDE } } },
+	{ "reorder all packets", { { GN_DRAWN_REORDER, 1, ALL, LONG } } },
 	/* The clients reach both the old and the new leader, and may still be waiting when the cut heals. */
 	{ "cut the leader off from its peers", { CUT_OFF_LEADER } },
 	{ "cut the leader off briefly", { { GN_DRAWN_CUT, 0, LEADER_AND_PEERS, BRIEF } } },
@@ -73,6 +77,8 @@ static const struct scenario {
 	{ "kill a node while it restarts",
 	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_KILL, 0, MEMBER, IN_RESTART } } },
 	{ "power off a node in its first start", { { GN_DRAWN_LOSE_DATA, 1, MEMBER, AT_FIRST_START } } },
+	{ "delay each node in turn", { { GN_DRAWN_DELAY, 1, EACH_IN_TURN, LONG } } },
+	{ "preempt all threads", { { GN_DRAWN_PREEMPT, 1, ALL, LONG } } },
 	{ "isolate the leader", { { GN_DRAWN_PARTITION, 0, LEADER, LONG } } },
 	{ "power off each node in turn", { { GN_DRAWN_LOSE_DATA, 0, EACH_IN_TURN, BRIEF } } },
 	{ "cut the leader's incoming traffic", { { GN_DRAWN_ONE_WAY, 1, LEADER, LONG } } },
@@ -104,13 +110,32 @@ static const struct scenario {
 };
 /* clang-format on */
 
-_Static_assert(STAND_INS *GN_ARRAY_LEN(scenarios) <= GN_OPENINGS_MAX, "a hunt has a record of each opening");
-
 /* The target that takes the place of the leader. */
 struct stand_in {
 	uint32_t index;
 	bool overrides_roles;
 };
+
+/* The ends of a link cannot be roles. Without links, a fault without targets affects all paths. */
+static void aim_at_link(const struct gn_space *s, uint32_t index, bool is_for_all, struct gn_drawn_fault *f)
+{
+	const struct gn_topology *t = s->topology;
+	const uint32_t node = s->targets[index % s->n_targets];
+	const struct gn_group *g = gn_group_of(t, node);
+	const bool is_for_group = is_for_all && !s->max_broken && !t->hunt->n_targets;
+
+	if (is_for_group && gn_is_pairwise(t))
+		return;
+	for (uint32_t i = 0; i < (is_for_group ? g->count : 1); i++)
+		gn_targets_add(&f->targets, is_for_group ? g->first + i : node);
+	if (!gn_is_pairwise(t) && t->nodes[node].n_ports) {
+		const struct gn_port *port = &t->ports[t->nodes[node].first_port];
+
+		gn_targets_add(&f->peers, t->links[port->link].node[!port->end]);
+	} else if (g != s->largest_group || g->count == 1) {
+		gn_targets_add(&f->peers, s->targets[(index + 1) % s->n_targets]);
+	}
+}
 
 /* Add the victims of @o to the fault @f, which is the @turn-th of its run. */
 static void aim(const struct gn_space *s, const struct step *o, struct stand_in stand_in, uint32_t turn,
@@ -148,18 +173,27 @@ static gn_dur round_down(const struct gn_space *s, gn_dur time)
 
 static void set_duration(const struct gn_space *s, struct gn_drawn_fault *f, gn_dur wanted)
 {
-	f->duration = GN_MIN(GN_MAX(round_down(s, wanted), s->shortest), s->longest);
+	f->duration = gn_fault_is_instant(s, f)
+			      ? 0
+			      : GN_MIN(GN_MAX(round_down(s, wanted), s->shortest), s->longest);
 }
 
 static struct gn_drawn_fault *append(const struct gn_space *s, const struct step *o, struct stand_in stand_in,
 				     gn_time at, struct gn_faults *faults)
 {
+	const enum gn_fault_scope scope = gn_kind_rows[o->kind].scope;
 	struct gn_drawn_fault *f = &faults->all[faults->n];
 
 	*f = (struct gn_drawn_fault){ o->kind, at, .severity = o->severity };
-	while (!(s->kinds & 1u << f->kind) && gn_fault_simplify(f))
+	if (o->kind == GN_DRAWN_OPERATION)
+		*f = (struct gn_drawn_fault){ o->kind, at, .operation = o->severity };
+	while (scope != GN_ON_LINK && !(s->kinds & 1u << f->kind) && gn_fault_simplify(f))
 		;
-	aim(s, o, stand_in, faults->n++, f);
+	if (scope == GN_ON_LINK)
+		aim_at_link(s, o->victim == EACH_IN_TURN ? faults->n : stand_in.index, o->victim == ALL, f);
+	else if (scope != GN_ON_CLIENTS)
+		aim(s, o, stand_in, faults->n, f);
+	faults->n++;
 	return f;
 }
 
@@ -248,7 +282,7 @@ static void build(const struct gn_space *s, const struct step o[2], struct stand
 		struct gn_drawn_fault *f = append(s, o, stand_in, start + round_down(s, ret->n * turn), ret);
 
 		f->when = trigger_for(s, o, round_down(s, turn));
-		set_duration(s, f, o->timing != LONG ? brief : s->hold ?: gn_fault_room(s, f));
+		set_duration(s, f, o->timing != LONG ? brief : n > 1 ? turn : s->hold ?: gn_fault_room(s, f));
 	}
 	if (o[1].timing != UNUSED)
 		append_second(s, &o[1], stand_in, ret);
@@ -269,27 +303,47 @@ static bool deposes(const struct step *o, const struct gn_drawn_fault *f)
 	       gn_has_role(&f->targets) && (o->kind == GN_DRAWN_PARTITION || o->kind == GN_DRAWN_PAUSE);
 }
 
+static void add_opening(struct gn_space *s, const struct scenario *c, struct stand_in stand_in)
+{
+	struct gn_opening o = { c->title, .is_at_start = c->steps->timing == AT_FIRST_START };
+
+	build(s, c->steps, stand_in, &o.faults);
+	o.deposes = s->has_known_leader && deposes(c->steps, o.faults.all);
+	bool is_new = gn_space_contains(s, &o.faults) &&
+		      (!o.is_at_start || starts_in_window(s, o.faults.all->targets.all[0]));
+
+	for (size_t i = 0; is_new && i < s->n_openings; i++)
+		is_new = !gn_faults_equal(&o.faults, &s->openings[i].faults);
+	if (is_new && s->n_openings < GN_OPENINGS_MAX)
+		s->openings[s->n_openings++] = o;
+}
+
+static void add_operation(struct gn_space *s, uint32_t operation, struct stand_in stand_in)
+{
+	const struct scenario c = { s->topology->operations[operation].name,
+				    { { GN_DRAWN_OPERATION, operation, stand_in.index ? FOLLOWER : LEADER,
+					LONG } } };
+	const size_t before = s->n_openings;
+
+	add_opening(s, &c, stand_in);
+	if (!stand_in.index && s->n_openings == before) /* only some nodes can perform it */
+		add_opening(s, &c, (struct stand_in){ gn_space_operator(s, operation), true });
+}
+
+/* The user's operations come first, so that a mistake in their commands shows at once. */
 void gn_space_list_openings(struct gn_space *s)
 {
-	if (!s->live || !s->topology->hunt->openings)
+	const struct gn_topology *t = s->topology;
+
+	if (!s->live || !t->hunt->openings)
 		return;
 	s->openings = s->openings ?: gn_alloc(GN_OPENINGS_MAX, sizeof(*s->openings));
 	s->n_openings = 0;
 	for (struct stand_in stand_in = { 0 }; stand_in.index < STAND_INS; stand_in.index++) {
-		for (const struct scenario *c = scenarios; c < scenarios + GN_ARRAY_LEN(scenarios); c++) {
-			struct gn_opening *o = &s->openings[s->n_openings];
-
-			build(s, c->steps, stand_in, &o->faults);
-			o->title = c->title;
-			o->deposes = deposes(c->steps, o->faults.all);
-			o->is_at_start = c->steps->timing == AT_FIRST_START;
-			bool is_new = gn_space_contains(s, &o->faults) &&
-				      (!o->is_at_start || starts_in_window(s, o->faults.all->targets.all[0]));
-
-			for (size_t i = 0; is_new && i < s->n_openings; i++)
-				is_new = !gn_faults_equal(&o->faults, &s->openings[i].faults);
-			s->n_openings += is_new;
-		}
+		for (uint32_t i = 0; i < t->n_operations; i++)
+			add_operation(s, i, stand_in);
+		for (const struct scenario *c = scenarios; c < scenarios + GN_ARRAY_LEN(scenarios); c++)
+			add_opening(s, c, stand_in);
 	}
 }
 
@@ -318,17 +372,8 @@ bool gn_space_append_opening(const struct gn_space *s, const struct gn_opening *
 /* A variation repeats a pattern of the scenarios' faults, because races need many attempts. */
 enum { PATTERN_MAX = 3, CALLS_MAX = 8 };
 
-static bool one_in(struct gn_rand *random, uint32_t n)
-{
-	return !gn_rand_below(random, n);
-}
-
-static gn_dur up_to(struct gn_rand *random, gn_dur most)
-{
-	return gn_rand_below(random, most / GN_MSEC + 1) * GN_MSEC;
-}
-
-static struct step draw_step(struct gn_rand *random, bool must_restart, bool is_by_name)
+static struct step draw_step(const struct gn_space *s, struct gn_rand *random, bool must_restart,
+			     bool is_by_name)
 {
 	struct step o;
 
@@ -336,9 +381,40 @@ static struct step draw_step(struct gn_rand *random, bool must_restart, bool is_
 		o = scenarios[gn_rand_below(random, GN_ARRAY_LEN(scenarios))].steps[gn_rand_below(random, 2)];
 	while (o.timing == UNUSED || (must_restart && !restarts(o.kind)));
 	o.severity = (uint32_t)gn_rand_below(random, gn_kind_severities(o.kind));
-	if (is_by_name && (o.victim == FOLLOWER || (o.victim == ALL && one_in(random, 3))))
+	if (s->kinds & 1u << GN_DRAWN_OPERATION && !must_restart && gn_one_in(random, 3)) {
+		o = (struct step){ GN_DRAWN_OPERATION, 0, gn_one_in(random, 2) ? LEADER : FOLLOWER, LONG };
+		o.severity = (uint32_t)gn_rand_below(random, s->topology->n_operations);
+	}
+	if (is_by_name && (o.victim == FOLLOWER || (o.victim == ALL && gn_one_in(random, 3))))
 		o.victim = LEADER; /* so that several faults meet in one node */
 	return o;
+}
+
+struct gn_drawn_fault gn_space_draw_step(const struct gn_space *s, struct gn_rand *random,
+					 enum gn_drawn_kind kind, uint32_t node)
+{
+	const uint32_t *target = bsearch(&node, s->targets, s->n_targets, sizeof(node), gn_compare_ids);
+	const uint64_t index = target ? (uint64_t)(target - s->targets) : gn_rand_below(random, s->n_targets);
+	const uint32_t variants =
+		kind == GN_DRAWN_OPERATION ? s->topology->n_operations : gn_kind_severities(kind);
+	const gn_dur scale = gn_space_time_scale(s);
+	struct step o = { kind, (uint32_t)gn_rand_below(random, variants), LEADER, LONG };
+	struct gn_faults faults = { .n = 0 };
+
+	if (kind == GN_DRAWN_CUT)
+		o.victim = gn_one_in(random, 4) ? LEADER_AND_FOLLOWER : LEADER_AND_PEERS;
+	else if (node == GN_NONE && (restarts(kind) || gn_kind_rows[kind].scope == GN_ON_LINK) &&
+		 gn_one_in(random, 3))
+		o.victim = ALL;
+	struct gn_drawn_fault *f =
+		append(s, &o, (struct stand_in){ (uint32_t)index, node != GN_TARGET_LEADER }, 0, &faults);
+	const bool is_brief = restarts(kind) || kind == GN_DRAWN_OPERATION
+				      ? o.victim == ALL || gn_one_in(random, 2)
+				      : gn_one_in(random, 6);
+	const gn_dur length = scale - gn_up_to(random, scale / 2);
+
+	set_duration(s, f, is_brief ? length / 8 : gn_one_in(random, 6) ? 2 * length : length);
+	return *f;
 }
 
 /* Append the fault @o unless it leaves @s. A trigger on calls waits for @count of them. Return: the fault, or
@@ -365,15 +441,14 @@ static const struct gn_drawn_fault *try_step(const struct gn_space *s, const str
 	return f;
 }
 
-/* Return a time just after the start of @f, or around its end. */
-static gn_time draw_next_start(struct gn_rand *random, const struct gn_drawn_fault *f, gn_dur scale,
-			       bool may_overlap)
+gn_time gn_draw_next_start(struct gn_rand *random, const struct gn_drawn_fault *f, gn_dur scale,
+			   bool may_overlap)
 {
-	const gn_dur soon = MOMENT + up_to(random, scale / 2 >> gn_rand_below(random, 4));
+	const gn_dur soon = MOMENT + gn_up_to(random, scale / 2 >> gn_rand_below(random, 4));
 
-	if (!may_overlap || one_in(random, 2))
+	if (!may_overlap || gn_one_in(random, 2))
 		return f->at + f->duration + soon;
-	return f->at + (one_in(random, 2) ? soon : f->duration - GN_MIN(soon, f->duration));
+	return f->at + (gn_one_in(random, 2) ? soon : f->duration - GN_MIN(soon, f->duration));
 }
 
 void gn_space_vary_openings(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret)
@@ -382,32 +457,33 @@ void gn_space_vary_openings(const struct gn_space *s, struct gn_rand *random, st
 	const gn_dur scale = (s->hold ? s->hold / 2 * 3 : window / 4 * 3) >> gn_rand_below(random, 3);
 	const uint32_t length = 1 + (uint32_t)gn_rand_below(random, PATTERN_MAX);
 	const struct stand_in named = { (uint32_t)gn_rand_below(random, s->n_targets), true };
-	gn_time at = s->steady + up_to(random, (window - scale) / 3);
+	gn_time at = s->steady + gn_up_to(random, (window - scale) / 3);
 	struct step pattern[PATTERN_MAX] = { { 0 } };
 	struct stand_in stand_ins[PATTERN_MAX] = { { 0 } };
 
 	for (uint32_t i = 0; i < length; i++) {
 		/* A restart reveals what the faults before it have left on the disks. */
-		const bool must_restart = i == length - 1 && one_in(random, 2);
+		const bool must_restart = i == length - 1 && gn_one_in(random, 2);
 
-		stand_ins[i] = (struct stand_in){ named.index, one_in(random, 2) };
-		pattern[i] = draw_step(random, must_restart, stand_ins[i].overrides_roles);
+		stand_ins[i] = (struct stand_in){ named.index, gn_one_in(random, 2) };
+		pattern[i] = draw_step(s, random, must_restart, stand_ins[i].overrides_roles);
 	}
 	if (pattern->victim == MEMBER && starts_in_window(s, s->targets[named.index]))
 		at = s->from;
 	ret->n = 0;
 	for (uint32_t i = 0; i < 2 * GN_FAULTS_MAX && ret->n < s->topology->hunt->max_faults; i++) {
 		const struct step *o = &pattern[i % length];
-		const bool is_brief = restarts(o->kind) && (o->victim == ALL || !one_in(random, 4));
-		const gn_dur duration = (scale - up_to(random, scale / 2)) / (is_brief ? 16 : 1);
+		const bool is_brief = restarts(o->kind) && (o->victim == ALL || !gn_one_in(random, 4));
+		const gn_dur duration = (scale - gn_up_to(random, scale / 2)) / (is_brief ? 16 : 1);
 		const struct gn_period wanted = { at, at + duration };
-		const uint32_t count = one_in(random, 2) ? 1 : 1 + (uint32_t)gn_rand_below(random, CALLS_MAX);
+		const uint32_t count =
+			gn_one_in(random, 2) ? 1 : 1 + (uint32_t)gn_rand_below(random, CALLS_MAX);
 		/* A fault on a role needs more distance from the other faults, and from the end. */
 		const struct gn_drawn_fault *f = try_step(s, o, stand_ins[i % length], wanted, count, ret)
 							 ?: try_step(s, o, named, wanted, count, ret);
 
 		if (f)
-			at = draw_next_start(random, f, scale, (i + 1) % length);
+			at = gn_draw_next_start(random, f, scale, (i + 1) % length);
 	}
 	gn_faults_sort(ret);
 	if (!ret->n)

@@ -7,6 +7,7 @@
 #include "live/phases/emulation.h"
 #include "metrics/derive.h"
 #include "store/gaps.h"
+#include "topo/client.h"
 
 void gn_trial_judge(struct gn_trial_outcome *o, uint32_t property, enum gn_check_outcome result,
 		    const char *reason)
@@ -123,19 +124,60 @@ static bool is_proof(const struct evidence *e, uint32_t property)
 {
 	const struct gn_property *p = &e->s->properties[property];
 
-	return p->is_about_reads || (p->is_about_lost_writes && e->is_complete);
+	return property == e->s->assertion || p->is_about_reads ||
+	       (p->is_about_lost_writes && e->is_complete);
+}
+
+/* Return why a violation could have gone unnoticed, or NULL. */
+static const char *unread_assertion(const struct evidence *e)
+{
+	for (size_t i = 0; i < e->gaps.n; i++)
+		if (e->gaps.all[i].kind == GN_GAP_UNREAD_ASSERTION)
+			return e->gaps.all[i].text;
+	return NULL;
+}
+
+static bool has_assertions(const struct evidence *e)
+{
+	return unread_assertion(e) || gn_db_number(e->db, "SELECT 1 FROM assertion", GN_NO_ARGS);
+}
+
+/* A corrected program may have no assertion left to report, so a retest needs none. */
+static int ask_about_assertions(const struct evidence *e, struct gn_judgment *ret, struct gn_err *err)
+{
+	const int r = ask(e->db, "SELECT 1, value FROM meta WHERE key = 'violated_assertion'", ret, err);
+	const char *doubt = e->s->options.retest || has_assertions(e) ? unread_assertion(e)
+								      : "no program has asserted anything";
+
+	if (ret->outcome == GN_CHECK_PASSED && doubt) {
+		ret->outcome = GN_CHECK_UNJUDGED;
+		snprintf(ret->why, sizeof(ret->why), "%s", doubt);
+	}
+	return r;
+}
+
+static int ask_about(const struct evidence *e, uint32_t property, struct gn_judgment *ret, struct gn_err *err)
+{
+	const struct gn_subject *s = e->s;
+
+	if (property == s->command)
+		return ask(e->db, failed_command, ret, err);
+	if (property == s->undo)
+		return ask(e->db, "SELECT 1, value FROM meta WHERE key = 'failed_undo'", ret, err);
+	if (property == s->assertion)
+		return ask_about_assertions(e, ret, err);
+	return gn_judge_check(e->t, &e->t->checks[property - s->first_check], e->db, GN_AS_EXECUTED, ret,
+			      err);
 }
 
 /* Judge any property but the absence of crashes. After a crash, only wrong data counts. */
 static int judge_property(const struct evidence *e, uint32_t property, struct gn_trial_outcome *ret,
 			  struct gn_err *err)
 {
-	const uint32_t i = property - e->s->first_check;
-	const bool crashed = e->failure == GN_FAILURE_CRASH && (e->s->crash != GN_NONE || !e->is_complete);
+	const bool crashed = e->failure == GN_FAILURE_CRASH &&
+			     (e->s->crash != GN_NONE || !e->is_complete || property == e->s->undo);
 	struct gn_judgment j;
-	const int r = property == e->s->command
-			      ? ask(e->db, failed_command, &j, err)
-			      : gn_judge_check(e->t, &e->t->checks[i], e->db, GN_AS_EXECUTED, &j, err);
+	const int r = ask_about(e, property, &j, err);
 
 	if (r < 0)
 		return r;
@@ -165,7 +207,8 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 	static const char deposing[] =
 		"SELECT sum(DISTINCT 1 << (entry - ?1 - 1)) FROM choice AS c, fault AS f, state AS s"
 		" JOIN state_source USING (node, name) WHERE entry > ?1 AND failure IS NULL AND value = leader"
-		" AND f.id = (SELECT min(id) FROM fault WHERE t_ns >= c.t_ns) AND s.t_ns BETWEEN f.t_ns AND f.until_ns";
+		" AND f.id = (SELECT min(id) FROM fault WHERE t_ns >= c.t_ns AND what <> 'load')"
+		" AND s.t_ns BETWEEN f.t_ns AND f.until_ns";
 	/* The verdict tolerates a burst of load, but a burst can end a run. The pressure then shows it. */
 	static const char strained[] =
 		"SELECT 1 FROM fidelity WHERE verdict <> 'valid' AND (what GLOB 'cpu_*' OR what = 'program_wait')"
@@ -178,6 +221,7 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 					.deposing = (uint32_t)gn_db_number(e->db, deposing, own_entries),
 					.digest = strtoull(digest, NULL, 10),
 					.is_invalid = !is_valid,
+					.has_unread_assertion = unread_assertion(e),
 					.is_strained =
 						!is_valid || gn_db_number(e->db, strained, GN_NO_ARGS) };
 }
@@ -195,6 +239,15 @@ static int require_all_faults(const struct evidence *e, struct gn_trial_outcome 
 						 : 0;
 }
 
+/* A load that the hunt has raised can exhaust the real time of a correct program. */
+static bool is_too_costly(const struct evidence *e)
+{
+	for (const struct gn_action *a = e->t->actions; a < e->t->actions + e->t->n_actions; a++)
+		if (a->load && a->load->ppm && a->entry > e->s->n_entries)
+			return gn_run_meta_is(e->db, "real_time_limit_reached_ns", NULL);
+	return false;
+}
+
 /* Of an invalid run, only crashes and wrong data count. */
 static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *ret, struct gn_err *err)
 {
@@ -208,7 +261,11 @@ static int judge(struct evidence *e, const char *dir, struct gn_trial_outcome *r
 	ret->notes = take_notes(e, is_valid);
 	for (size_t i = 0; i < e->gaps.n; i++)
 		ret->notes.has_disk_gap |= gn_gap_needs_real_disk(e->gaps.all[i].kind);
-	gn_trial_judge(ret, e->s->crash, crashed ? GN_CHECK_FAILED : GN_CHECK_PASSED, e->reason.text);
+	gn_trial_judge(ret, e->s->crash,
+		       !crashed		  ? GN_CHECK_PASSED
+		       : is_too_costly(e) ? GN_CHECK_UNJUDGED
+					  : GN_CHECK_FAILED,
+		       e->reason.text);
 	r = r ? r : gn_run_derive_missing(e->db, err);
 	for (uint32_t p = e->s->crash != GN_NONE; !r && p < e->s->n_properties; p++)
 		if (is_valid || is_proof(e, p))

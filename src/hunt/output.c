@@ -142,6 +142,13 @@ void gn_finding_print(const struct gn_hunt_options *o, const struct gn_hunt_resu
 			"no drawn fault is needed: the topology%s does this by itself, which hides other causes\n",
 			has_own_schedule(o->subject->topology) ? " with its own schedule" : "");
 	gn_finding_print_reason(o->subject, f, "found", out);
+	for (struct gn_finding other = *f; other.also; other.also &= other.also - 1) {
+		other.property = (uint32_t)__builtin_ctzll(other.also);
+		fputs("it also ", out);
+		gn_finding_print_claim(o->subject, &other, out);
+		fputc('\n', out);
+		gn_finding_print_reason(o->subject, &other, "found", out);
+	}
 	if (f->property != GN_NONE && f->property == o->subject->command)
 		fputs("the command keeps its time in a longer run; its key \"within\" allows for a slow recovery\n",
 		      out);
@@ -202,6 +209,9 @@ static void print_pace(const struct gn_space *s, const struct gn_hunt_probe *pro
 						: ", and recovers in %.10g s",
 			seconds(p->recovery));
 	fputs(p->start ? "\n" : "", out);
+	if (*p->roles[1] && (strcmp(p->roles[0], "leader") || strcmp(p->roles[1], "follower")))
+		fprintf(out, "its leader has the state \"%s\", and a follower \"%s\"\n", p->roles[0],
+			p->roles[1]);
 	if (*probe->obstacle.text)
 		fprintf(out, "the measurement of the cluster ended early: %s\n", probe->obstacle.text);
 	fprintf(out, "long faults last %.10g s, quiet periods %.10g s, and runs %s%.10g s%s\n",
@@ -252,7 +262,7 @@ static void print_properties(const struct gn_subject *s, const struct gn_hunt_co
 	const uint32_t complete = c->runs - c->invalid - c->refused;
 
 	fputs("    held   broken  not judged  property\n", out);
-	for (uint32_t i = 0; i < s->n_properties; i++) {
+	for (uint32_t i = 0; i < gn_hunt_properties(s, c); i++) {
 		const char *reason = reason_for(&c->last_unjudged[i], i);
 
 		fprintf(out, "%8u %8u %11u  ", c->held[i], c->broken[i],
@@ -348,6 +358,14 @@ void gn_hunt_print(const struct gn_hunt_options *o, const struct gn_hunt_result 
 	if (o->space->n_openings && !o->subject->metric)
 		print_openings(o->space, r, out);
 	print_coverage(o, c, out);
+	if (o->space->environment.computes_instantly)
+		fputs("threads switched only in system calls; a race between two calls needs a hunt in real time\n",
+		      out);
+	if (r->behaviors.runs)
+		gn_reached_print(&r->behaviors, o->dir, out);
+	else if (o->executor && gn_has_programs(o->subject->topology))
+		fputs("the behavior of programs on other machines is not observed, and has not steered the hunt\n",
+		      out);
 	for (uint32_t i = 0; o->subject->options.metric && i < o->subject->n_properties; i++)
 		if (c->broken[i]) {
 			fputs("some runs broke a property; hunt without --maximize to shrink them\n", out);

@@ -10,6 +10,7 @@
 #include "store/reader.h"
 #include "topo/client.h"
 #include "topo/schedule/actions.h"
+#include "util/printable.h"
 
 /* Without a known leader, the probe removes up to this many nodes, one after the other. */
 enum { VICTIMS_MAX = 7, POLL_MS = 200 };
@@ -260,6 +261,37 @@ static void measure_failover(struct probe *p, struct gn_pace *pace)
 		try_victim(p, victims.all[i], has_leader, i == victims.n - 1, pace);
 }
 
+/* If the value that the topology names for a leader never occurs, a leader's value is one that a single node
+ * had, and that has passed to another node during the probe. A follower has the most common other value. */
+static void observe_roles(const struct probe *p, struct gn_pace *pace)
+{
+	static const char roles[] =
+		"WITH now AS (SELECT name, value, node, count(*) AS n FROM " LATEST_STATES
+		" GROUP BY name, value),"
+		" early AS (SELECT name, value, node, count(*) AS n FROM (SELECT node, name, value, max(rowid) FROM state"
+		"  WHERE t_ns < (SELECT min(t_ns) FROM fault) GROUP BY node, name) GROUP BY name, value),"
+		" top AS (SELECT 0 AS place, name, value FROM state" AS_LEADER
+		"  UNION SELECT 1, name, value FROM early JOIN now USING (name, value) JOIN state USING (name, value)"
+		"  WHERE early.n = 1 AND now.n = 1 AND state.node <> early.node AND value NOT GLOB '*[0-9]*'"
+		"  AND t_ns > (SELECT min(t_ns) FROM fault)"
+		"  AND EXISTS (SELECT 1 FROM early AS rest WHERE rest.name = early.name AND rest.n > 1))"
+		" SELECT value, (SELECT value FROM (SELECT * FROM early UNION ALL SELECT * FROM now)"
+		"  WHERE name = top.name AND value <> top.value GROUP BY value ORDER BY sum(n) DESC, value)"
+		" FROM top ORDER BY place, name, value LIMIT 1";
+
+	GN_EACH_OPTIONAL_ROW (q, p->db, roles, GN_NO_ARGS)
+		for (int i = 0; i < GN_ROLES; i++)
+			gn_pace_set_role(pace, i, gn_db_string(q, i));
+}
+
+void gn_pace_set_role(struct gn_pace *pace, int role, const char *value)
+{
+	snprintf(pace->roles[role], GN_ROLE_TEXT, "%s", value);
+	gn_make_printable(pace->roles[role]);
+	if (strcmp(pace->roles[role], value))
+		*pace->roles[role] = '\0';
+}
+
 static void probe_done(struct probe *p)
 {
 	gn_channel_free(p->channel);
@@ -288,5 +320,7 @@ int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, bool is_st
 	ret->start = (gn_dur)gn_run_meta_int(p.db, "ready_ns", 1) + first_service;
 	if (probe_kind(s) != GN_DRAWN_KINDS && !await(&p, undisturbed, s->duration))
 		measure_failover(&p, ret);
+	if (!p.error)
+		observe_roles(&p, ret);
 	return p.error;
 }

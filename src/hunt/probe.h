@@ -16,3 +16,6 @@ gn_dur gn_probe_duration(const struct gn_space *s, gn_dur limit);
  * before. */
 int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, bool is_stepped, struct gn_pace *ret,
 	     struct gn_err *err);
+
+/* Record the untrusted @value for a @role, unless a selector could not name it. */
+void gn_pace_set_role(struct gn_pace *pace, int role, const char *value);

@@ -33,7 +33,7 @@ static const char *replay_command(const struct gn_hunt_options *o, const struct 
 
 static gn_dur duration_of(const struct gn_finding *f)
 {
-	return f->shrunk.duration - f->shrunk.cut + f->outcome.extended;
+	return gn_candidate_length(&f->shrunk) + f->outcome.extended;
 }
 
 static char *text_of(const struct gn_hunt_options *o, const struct gn_finding *f)

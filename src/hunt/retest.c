@@ -231,7 +231,7 @@ int gn_retest_run(struct gn_retest *t, FILE *out, struct gn_err *err)
 	if (!y.own)
 		return gn_fail(
 			err, -EINVAL,
-			"%s has no property \"%s\"; set retest.property to the title of a check, crash or command",
+			"%s has no property \"%s\"; set retest.property to the title of a check, crash, command, undo or assertion",
 			s->topology->name, GN_PRINTABLE(s->retest.property, 200));
 	for (uint32_t i = 0; i < n; i++)
 		trials[i] = (struct gn_trial){ s->topology->seed,

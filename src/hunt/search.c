@@ -40,13 +40,16 @@ void gn_hunter_draw_run(struct gn_hunter *h, uint32_t ahead, struct gn_candidate
 {
 	const struct gn_space *space = h->o->space;
 	const struct gn_planned_run run = gn_agenda_peek(h, ahead);
+	struct gn_kept_run drawn;
 
-	gn_agenda_draw(space, &run, &ret->faults);
+	gn_agenda_draw(space, &run, &drawn);
+	ret->faults = drawn.faults;
+	ret->seed = drawn.seed;
+	ret->is_steered = run.is_steered;
 	ret->number = run.number;
 	ret->attempt = run.attempt;
-	ret->seed = space->topology->seed + (space->fixed_seed ? 0 : run.number);
 	ret->duration = space->duration;
-	ret->cut = space->hold ? gn_space_spare_time(space, &ret->faults) : 0;
+	ret->cut = GN_MIN(gn_space_spare_time(space, &ret->faults), space->hold ? INT64_MAX : 0);
 	ret->extension = h->live ? space->patient_duration - space->duration : 0;
 	ret->decisive = ret->probe = 0;
 	if (h->live && gn_any_real_disk(space->topology))
@@ -56,6 +59,11 @@ void gn_hunter_draw_run(struct gn_hunter *h, uint32_t ahead, struct gn_candidate
 
 /* ---- real disks ---- */
 
+static uint64_t bit_of(uint32_t property)
+{
+	return property == GN_NONE ? 0 : UINT64_C(1) << property;
+}
+
 /* Without root, real disks need the slow guest kernel, which is worthwhile only if the model has left
  * something unjudged. A finding on the model stands, unless it is a crash, which the lack of io_uring can
  * cause. */
@@ -64,8 +72,9 @@ static bool wants_real_disks(const struct gn_hunter *h, const struct gn_trial_ou
 	const struct gn_subject *s = h->o->subject;
 
 	return h->pool && s->real_head && !h->has_tried_real_disks && o->notes.has_disk_gap &&
-	       !(o->broken & ~(s->crash == GN_NONE ? 0 : UINT64_C(1) << s->crash)) &&
-	       (!geteuid() || (uint32_t)__builtin_popcountll(o->held) < s->n_properties);
+	       !(o->broken & ~bit_of(s->crash)) &&
+	       (!geteuid() ||
+		(uint32_t)__builtin_popcountll(o->held | bit_of(s->assertion)) < s->n_properties);
 }
 
 /* Repeat the run @c on real disks, and use those from now on if that works. */
@@ -170,6 +179,8 @@ static int look_ahead(struct gn_hunter *h, struct gn_err *err)
 	int r = n && h->result->probe.is_pending ? gn_hunter_run_probe(h, gn_hunter_prefetch, err) : 0;
 
 	for (uint32_t i = 0; !r && i < n && gn_live_pool_has_room(h->pool); i++) {
+		if (gn_agenda_peek(h, i).awaits_feedback)
+			continue;
 		GN_CLEANUP(batch_done)
 		struct gn_hunter_runs run = draw_batch(h, i, 1);
 
@@ -188,10 +199,12 @@ static int investigate(struct gn_hunter *h, const struct gn_candidate *c, struct
 	const uint32_t overloads = h->result->coverage.overloads;
 	int r = 0;
 
+	h->has_shrunk = false;
+	h->explained = 0;
 	for (uint32_t p = 0; !r && p < h->o->subject->n_properties &&
 			     !(h->live ? is_full(h->result) : has_enough_findings(h));
 	     p++)
-		if (gn_outcome_breaks(&o, p))
+		if (gn_outcome_breaks(&o, p) && !(h->explained >> p & 1))
 			r = gn_hunter_investigate(h, c, &o, p, err);
 	if (!r && o.broken && h->live && !h->result->is_cut_short)
 		gn_hunter_remove_result(h, c);

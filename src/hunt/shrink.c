@@ -222,7 +222,7 @@ static bool use_role(const struct gn_shrinker *s, struct gn_candidate *c, uint32
 {
 	struct gn_drawn_fault *f = &c->faults.all[i];
 
-	if (!s->is_flaky || gn_has_role(&f->targets))
+	if (!s->is_flaky || !f->targets.n || gn_has_role(&f->targets))
 		return false;
 	while (gn_kind_rows[f->kind].scope == GN_ON_LINK && gn_fault_simplify(f))
 		; /* the ends of a link cannot be roles */
@@ -247,7 +247,7 @@ static bool keep_one_on_leader(const struct gn_shrinker *s, struct gn_candidate 
 /* Let the quiet period follow the last fault. Return: whether the run has become shorter. */
 static bool cut_run(const struct gn_shrinker *s, struct gn_candidate *c)
 {
-	const gn_dur before = c->cut;
+	const int64_t before = c->cut;
 
 	if (!s->keeps_duration)
 		c->cut = gn_space_spare_time(s->space, &c->faults);
@@ -323,9 +323,10 @@ static bool find_candidate(const struct shrinking *k, struct position *p, struct
 					    p->next % p->pass->variants))
 				continue;
 			gn_faults_sort(&ret->faults);
-			if (k->s->space->hold)
+			if (k->s->space->hold || ret->cut < 0)
 				cut_run(k->s, ret);
-			if (gn_space_contains(k->s->space, &ret->faults))
+			if (gn_space_admits(k->s->space, &ret->faults) &&
+			    gn_space_spare_time(k->s->space, &ret->faults) >= GN_MIN(ret->cut, 0))
 				return true;
 		}
 	}

@@ -16,7 +16,7 @@
 #include "topo/load/load.h"
 #include "topo/states.h"
 
-#define ALL_KINDS ((1u << GN_DRAWN_KINDS) - 1)
+#define ALL_KINDS ((UINT64_C(1) << GN_DRAWN_KINDS) - 1)
 
 static bool has_process(const struct gn_topology *t, uint32_t node)
 {
@@ -109,6 +109,22 @@ static bool uses_library(const struct gn_kind_row *row, const struct gn_program 
 	return row->verb == GN_ACTION_CLOCK && !gn_clock_is_traced(program->prepared | GN_PREPARED_CLOCK);
 }
 
+static bool has_operation(const struct gn_topology *t, uint32_t node)
+{
+	for (uint32_t i = 0; i < t->n_operations; i++)
+		if (gn_operation_has_node(&t->operations[i], node))
+			return true;
+	return false;
+}
+
+uint32_t gn_space_operator(const struct gn_space *s, uint32_t operation)
+{
+	for (uint32_t i = 0; i < s->n_targets; i++)
+		if (gn_operation_has_node(&s->topology->operations[operation], s->targets[i]))
+			return i;
+	return GN_NONE;
+}
+
 /* Return why @kind would have no effect on @node, or an effect beyond the limits, or NULL. */
 static const char *find_obstacle(const struct gn_space *s, enum gn_drawn_kind kind, uint32_t node)
 {
@@ -119,6 +135,14 @@ static const char *find_obstacle(const struct gn_space *s, enum gn_drawn_kind ki
 
 	if (row->flags & GN_FOR_LIVE && !s->live)
 		return "it needs a live run; use --live";
+	if (kind == GN_DRAWN_LOAD)
+		return gn_has_variable_load(t) ? NULL : "it needs a built-in client";
+	if (kind == GN_DRAWN_LARGE_VALUES)
+		return gn_has_sized_values(t) ? NULL : "no client's request has $PADDING";
+	if (kind == GN_DRAWN_OPERATION)
+		return has_operation(t, node) ? NULL : "it needs an entry of \"operations\" for a target";
+	if (kind == GN_DRAWN_PREEMPT && !s->environment.computes_instantly)
+		return "it needs --virtual-time";
 	if (row->verb == GN_ACTION_CPU && s->environment.computes_instantly)
 		return "in virtual time, computation takes no time";
 	if (gn_is_sidecar(t, node) && (row->scope != GN_ON_NODES || gn_verbs[row->verb].switches_power))
@@ -154,6 +178,8 @@ static int probe(const struct gn_space *s, enum gn_drawn_kind kind, uint32_t nod
 
 	if (obstacle)
 		return gn_fail(why, -EINVAL, "%s", obstacle);
+	if (row->scope == GN_ON_CLIENTS || kind == GN_DRAWN_OPERATION)
+		return 0;
 	/* The planner accepts clock and disk faults only for programs that the file has prepared for them. */
 	if (row->flags & GN_FOR_PROGRAMS)
 		return uses_library(row, gn_target_program(t, node))
@@ -185,7 +211,8 @@ static bool are_alike(const struct gn_space *s, uint32_t a, uint32_t b)
 	const struct gn_topology *t = s->topology;
 
 	if ((s->traits[a] ^ s->traits[b]) & ~ALL_KINDS ||
-	    gn_target_program(t, a) != gn_target_program(t, b) || has_process(t, a) != has_process(t, b))
+	    gn_target_program(t, a) != gn_target_program(t, b) || has_process(t, a) != has_process(t, b) ||
+	    has_operation(t, a) != has_operation(t, b))
 		return false;
 	return !t->nodes || (t->nodes[a].kind == t->nodes[b].kind &&
 			     GN_MIN(t->nodes[a].n_ports, 2u) == GN_MIN(t->nodes[b].n_ports, 2u) &&
@@ -225,7 +252,7 @@ static int mark_kind(struct gn_space *s, enum gn_drawn_kind kind, struct gn_err 
 static int mark_kinds(struct gn_space *s, struct gn_err *err)
 {
 	const struct gn_hunt_plan *h = s->topology->hunt;
-	const uint32_t wanted = (h->kinds ? h->kinds : ALL_KINDS) & ~h->except;
+	const uint32_t wanted = (h->kinds ? h->kinds : (uint32_t)ALL_KINDS) & ~h->except;
 	struct gn_err why = { "" };
 
 	for (enum gn_drawn_kind kind = 0; kind < GN_DRAWN_KINDS; kind++) {
@@ -244,12 +271,14 @@ static int mark_kinds(struct gn_space *s, struct gn_err *err)
 
 /* ---- roles ---- */
 
-/* A state also counts as a role if its pattern or its renamed values contain the leader's value. */
+/* Guess the roles for the runs before the probe has observed them. */
 static void read_role(const struct gn_state_plan *state, const char *ret[GN_ROLES])
 {
 	bool is_role = state->leaders || (state->pattern && strstr(state->pattern, state->leader));
 	const char *follower = state->pattern && strstr(state->pattern, "follower") ? "follower" : NULL;
 
+	for (uint32_t i = 0; i < state->n_renames; i++)
+		is_role &= state->leaders || strcmp(state->renames[i].name, state->leader);
 	for (uint32_t i = state->n_renames; i--;) {
 		if (!strcmp(state->renames[i].text, state->leader))
 			is_role = true;
@@ -274,9 +303,10 @@ static void find_roles(struct gn_space *s)
 
 		for (uint32_t i = 0; program && i < program->n_states; i++) {
 			read_role(&program->states[i], s->roles);
-			s->role_kinds &= s->traits[v];
+			s->role_kinds &= (uint32_t)s->traits[v];
 		}
 	}
+	s->has_known_leader = s->roles[0];
 }
 
 /* ---- triggers ---- */
@@ -296,6 +326,7 @@ static int find_triggers(struct gn_space *s, struct gn_err *err)
 		[GN_ON_SYNC] = no_calls,
 		[GN_ON_STATE] = s->roles[0] ? NULL : "it needs a state that marks a leader",
 		[GN_ON_ACKNOWLEDGED] = t->n_clients ? NULL : "it needs a client",
+		[GN_ON_OUTPUT] = has_program ? NULL : no_calls,
 	};
 
 	for (uint32_t kind = 0; kind < GN_ARRAY_LEN(obstacles); kind++) {
@@ -341,6 +372,11 @@ static struct gn_reservation reservation_for(const struct gn_topology *t, const 
 	if (timing == GN_SHAPE_DELAY || timing == GN_SHAPE_JITTER) /* the jitter could exceed the delay */
 		return (struct gn_reservation){ { a->at, a->at + 1 },
 						1u << GN_DRAWN_DELAY | 1u << GN_DRAWN_REORDER };
+	if (a->load)
+		return (struct gn_reservation){ { a->at, a->load->until },
+						1u << GN_DRAWN_LOAD | 1u << GN_DRAWN_LARGE_VALUES };
+	if (a->operation && a->operation->has_undo)
+		return (struct gn_reservation){ { a->at, a->at + a->value }, 1u << GN_DRAWN_OPERATION };
 	if (a->what != GN_ACTION_PARTITION)
 		return (struct gn_reservation){ .kinds = 0 };
 	while (heal < end && (heal->what != GN_ACTION_HEAL || (heal->ends && heal->fault != a->fault)))

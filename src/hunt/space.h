@@ -8,7 +8,7 @@
 #include "util/environment.h"
 #include "util/rand.h"
 
-enum { GN_ROLES = 2, GN_OPENINGS_MAX = 96 };
+enum { GN_ROLES = 2, GN_ROLE_TEXT = 32, GN_OPENINGS_MAX = 128 };
 
 /* How long a cluster takes. A time is 0 if nothing showed it, and GN_NEVER if the wait for it ran out. */
 struct gn_pace {
@@ -17,6 +17,7 @@ struct gn_pace {
 	gn_dur notice;	 /* from the loss of a node until the state of another one changes */
 	gn_dur failover; /* from that loss until there is a new leader and the clients are served */
 	gn_dur recovery; /* from the node's return until the cluster is whole */
+	char roles[GN_ROLES][GN_ROLE_TEXT]; /* the observed states of a leader and of a follower, or "" */
 };
 
 #define GN_PACE_MAX (24 * 3600 * GN_SEC) /* the limit for such a time from another machine */
@@ -73,13 +74,14 @@ struct gn_space {
 	gn_dur startup, failover; /* as measured, or 0; the former ends at time zero */
 	gn_time last_activity;	  /* of the file's own events and schedule */
 	uint32_t max_broken;	  /* 0: unlimited */
-	uint32_t *traits;	  /* by node */
+	uint64_t *traits;	  /* by node */
 	uint32_t *targets, n_targets, n_hosts;
 	struct gn_targets bystanders; /* a sample: those with clients, then the lowest IDs */
 	struct gn_targets notable;    /* the first target, the seed members and the clients' first targets */
 	const struct gn_group *largest_group;
 	/* The state values of GN_TARGET_LEADER and GN_TARGET_FOLLOWER, or NULL if unknown. */
 	const char *roles[GN_ROLES];
+	bool has_known_leader; /* a result marks the elections, because the topology names roles[0] */
 	uint32_t role_kinds;
 	gn_dur role_wait;  /* how long a fault waits for a node to have its role, or for its trigger */
 	uint32_t triggers; /* mask by enum gn_trigger_kind */
@@ -100,20 +102,24 @@ struct gn_space *gn_space_free(struct gn_space *s);
 /* Return how long a cluster with @pace may take to recover before that is a failure. */
 gn_dur gn_pace_patience(const struct gn_pace *pace);
 
-/* Return whether the times of the live space @s suit @pace as well as the file allows. */
+/* Return whether the times and roles of the live space @s suit @pace as well as the file allows. */
 bool gn_space_fits(const struct gn_space *s, const struct gn_pace *pace);
 
-/* Derive the times of @s and its openings from @pace. */
+/* Derive the times of @s, its roles and its openings from @pace, which must outlive @s. */
 void gn_space_fit(struct gn_space *s, const struct gn_pace *pace);
 
 /* Return the length of the long faults of the opening scenarios. */
 gn_dur gn_space_long_fault(const struct gn_space *s);
 
+/* Return the index in @s->targets of the first node that can perform @operation, or GN_NONE. */
+uint32_t gn_space_operator(const struct gn_space *s, uint32_t operation);
+
 /* Return what the user has to change so that the faults can be longer. */
 const char *gn_space_remedy(const struct gn_space *s);
 
-/* Return by how much a run can be shorter than @s->duration if its quiet period follows the faults @f. */
-gn_dur gn_space_spare_time(const struct gn_space *s, const struct gn_faults *f);
+/* Return by how much a run can be shorter than @s->duration if its quiet period follows the faults @f. The
+ * result is negative if they end after the window. */
+int64_t gn_space_spare_time(const struct gn_space *s, const struct gn_faults *f);
 
 /* Append the faults of @o to @f, after a recovery from those in @f. Return: false if they do not fit. */
 bool gn_space_append_opening(const struct gn_space *s, const struct gn_opening *o, struct gn_faults *f);
@@ -124,12 +130,26 @@ void gn_space_draw(const struct gn_space *s, struct gn_rand *random, struct gn_f
 /* Likewise, but combine and repeat the faults of the opening scenarios. */
 void gn_space_vary_openings(const struct gn_space *s, struct gn_rand *random, struct gn_faults *ret);
 
+/* Perhaps raise the load during the faults @f, or before them, so that they meet a long history. */
+void gn_space_draw_load(const struct gn_space *s, struct gn_rand *random, struct gn_faults *f);
+
+static inline uint64_t gn_space_seed(const struct gn_space *s, uint32_t run)
+{
+	return s->topology->seed + (s->fixed_seed ? 0 : run);
+}
+
 /* Change, add or remove one fault of @f at random. The result stays in the space. */
 void gn_space_mutate(const struct gn_space *s, struct gn_rand *random, struct gn_faults *f);
 
 /* Return whether @f lies in the space: each fault has an enabled kind, suitable targets and a permitted
  * time and duration, and the faults never break more nodes at once than the file allows. */
 bool gn_space_contains(const struct gn_space *s, const struct gn_faults *f);
+
+/* Likewise, but the faults of a live run may end after the window if the file allows a longer run. */
+bool gn_space_admits(const struct gn_space *s, const struct gn_faults *f);
+
+/* Return whether such a fault can meet what the program of @node does at the time @at. */
+bool gn_space_can_meet(const struct gn_space *s, uint32_t node, int64_t at);
 
 /* Change @f into the next simpler kind of fault with a similar effect, such as a power loss into a kill.
  * Return: false if there is none. The result may lie outside the space. */

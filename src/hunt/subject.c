@@ -16,6 +16,7 @@
 #include "topo/client.h"
 #include "topo/hunt.h"
 #include "topo/load/inputs.h"
+#include "topo/operation.h"
 
 static const struct {
 	enum gn_default_property bit;
@@ -211,6 +212,8 @@ static int derive_topology(struct gn_subject *s, const struct gn_topology *t, st
 		return gn_diag_first_error(&diag, err);
 	if (root)
 		strip_root(tree, root);
+	if (s->options.observes && !gn_yaml_get(tree, "observe"))
+		gn_yaml_set(&reader, tree, "observe=true", 0);
 	if (!s->options.retest)
 		add_defaults(&reader, tree, t);
 	else if (t->until_done &&
@@ -310,30 +313,47 @@ static uint32_t add_property(struct gn_subject *s, struct gn_property property)
 	return s->n_properties++;
 }
 
+static bool has_undo(const struct gn_topology *t)
+{
+	for (uint32_t i = 0; i < t->n_operations; i++)
+		if (t->operations[i].has_undo)
+			return true;
+	return false;
+}
+
+/* Assertions come last, so that a worker of an older version gives the checks the same indexes. */
 static int list_properties(struct gn_subject *s, struct gn_err *err)
 {
 	static const struct gn_property crash = { "crash", "no program crashes", .is_eventual = false },
 					command = { "command", "every scheduled command succeeds",
-						    .is_eventual = true };
+						    .is_eventual = true },
+					undo = { "undo", "every operation can be undone",
+						 .is_eventual = true },
+					assertion = { "assertion", "no assertion is violated",
+						      .is_eventual = false };
 	const struct gn_topology *t = s->topology;
+	const bool may_assert = gn_has_programs(t);
 
 	s->crash = s->retest.ignores_crashes ? GN_NONE : add_property(s, crash);
 	s->command = t->n_commands ? add_property(s, command) : GN_NONE;
+	s->undo = has_undo(t) ? add_property(s, undo) : GN_NONE;
 	s->first_check = s->n_properties;
-	if (s->first_check + t->n_checks > GN_PROPERTIES_MAX)
+	if (s->first_check + t->n_checks + may_assert > GN_PROPERTIES_MAX)
 		return gn_fail(err, -EINVAL,
 			       "a hunt can judge at most %d properties, but this topology has %u with the "
 			       "default ones; remove some of its checks",
-			       GN_PROPERTIES_MAX, s->first_check + t->n_checks);
+			       GN_PROPERTIES_MAX, s->first_check + t->n_checks + may_assert);
 	for (uint32_t i = 0; i < t->n_checks; i++)
 		add_property(s, property_of(&t->checks[i]));
+	s->assertion = may_assert ? add_property(s, assertion) : GN_NONE;
 	return 0;
 }
 
 const char *gn_property_label(const struct gn_subject *s, uint32_t property)
 {
-	return property < s->first_check ? s->properties[property].name
-					 : s->topology->checks[property - s->first_check].title;
+	return property < s->first_check || property == s->assertion
+		       ? s->properties[property].name
+		       : s->topology->checks[property - s->first_check].title;
 }
 
 /* A correct program may exceed a limit of time or of errors if a fault lasts longer than the file allows. */

@@ -13,7 +13,7 @@
 
 enum { GN_PROPERTIES_MAX = 64 };
 
-/* Something that must hold in every run: a check, or the absence of crashes and of failed commands. */
+/* Something that must hold in every run: a check, or the absence of a failure such as a crash. */
 struct gn_property {
 	const char *name;   /* for file names, such as "lost-writes"; not necessarily unique */
 	const char *title;  /* such as "no acknowledged write is lost" */
@@ -36,6 +36,7 @@ struct gn_subject_options {
 	const char *metric;	     /* the value of --maximize, or NULL */
 	const char *kernel, *shaper; /* these and @trust are as in struct gn_live_options */
 	bool trust;
+	bool observes; /* the search is live and local, and learns from the behavior of the programs */
 	/* If not NULL, the topology is a finding: it gets no default checks, and needs all of its faults. */
 	const struct gn_retest_plan *retest;
 	const struct gn_live_options *original; /* the options with which live runs begin, or NULL */
@@ -61,7 +62,7 @@ struct gn_subject {
 	uint32_t n_entries;
 	char *real_head; /* @head with real disks, or NULL if they would change what the file means */
 	/* Indexes of properties, or GN_NONE. The checks follow @first_check in the order of the topology. */
-	uint32_t crash, command, first_check;
+	uint32_t crash, command, undo, first_check, assertion;
 	const struct gn_metric *metric; /* or NULL */
 };
 

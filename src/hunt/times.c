@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* The times of a search space: the window for faults, the quiet period and the wait for a slow recovery. They
  * come from the file at first, and a live hunt then fits them to the measured pace of the cluster. */
+#include <string.h>
+
 #include "hunt/kinds.h"
 #include "topo/client.h"
 #include "topo/hunt.h"
+#include "topo/states.h"
 
 #define LIVE_DURATION_MAX (3600 * GN_SEC)
 #define PATIENCE_MIN	  (15 * GN_SEC)
@@ -149,6 +152,13 @@ gn_dur gn_space_long_fault(const struct gn_space *s)
 	return s->hold ?: GN_MIN(room - GN_MIN(s->roles[0] ? s->role_wait : 0, room), s->longest);
 }
 
+gn_dur gn_space_time_scale(const struct gn_space *s)
+{
+	return s->hold
+		       ?: GN_MIN(s->failover ? 2 * s->failover + GN_SEC : GN_NEVER,
+				 (s->until - s->steady) / 2);
+}
+
 /* The probe has seen one failover, and a random election timeout can be twice as long in the next. */
 static gn_dur wanted_hold(const struct gn_space *s, gn_dur failover)
 {
@@ -156,6 +166,14 @@ static gn_dur wanted_hold(const struct gn_space *s, gn_dur failover)
 	const gn_dur hold = whole_seconds(GN_MAX(2 * failover + GN_SEC, GN_MAX(HOLD_MIN, s->shortest)));
 
 	return h->longest ? GN_MIN(hold, round_up(h->longest)) : hold;
+}
+
+static bool has_delayed_start(const struct gn_topology *t)
+{
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
+		if (t->nodes[v].program && t->nodes[v].program->delayed_start)
+			return true;
+	return false;
 }
 
 /* The window has room for two failovers. It is never shorter than a `duration` makes it. */
@@ -166,7 +184,7 @@ static void fit_window(struct gn_space *s, const struct gn_pace *pace)
 	const gn_dur spacing =
 		whole_seconds(GN_MAX(gn_pace_known(pace->recovery) ?: pace->start / 2, failover));
 	const bool starts_slowly = s->startup >= GN_MAX(SLOW_START, spacing);
-	const bool starts_late = pace->warm_up > s->from + (s->until - s->from) / 6;
+	const bool starts_late = pace->warm_up > s->from + GN_MIN((s->until - s->from) / 6, GN_SEC);
 	const bool is_short = length < GN_MIN(2 * failover, h->longest ?: GN_NEVER);
 
 	if (find_tie(s->topology) ||
@@ -174,6 +192,8 @@ static void fit_window(struct gn_space *s, const struct gn_pace *pace)
 		return;
 	s->hold = wanted_hold(s, failover ?: length / 2);
 	s->steady = GN_MAX(s->from, whole_seconds(pace->warm_up + GN_MIN(pace->warm_up, failover)));
+	if (h->after == GN_NEVER && !has_delayed_start(s->topology))
+		s->from = round_up(pace->warm_up);
 	s->spacing = starts_slowly ? spacing : 0;
 	const gn_dur window = GN_MAX(s->hold / 4 * 9 + 2 * s->role_wait,
 				     starts_slowly ? WINDOW_PER_START * pace->start : 0);
@@ -200,28 +220,79 @@ static void fit_times(struct gn_space *s, const struct gn_pace *pace)
 	s->final_duration = s->patient_duration = s->until + patience;
 }
 
+static bool marks_leader(const struct gn_topology *t, const char *value)
+{
+	for (uint32_t v = 0; t->nodes && v < t->n_nodes; v++)
+		for (uint32_t i = 0; t->nodes[v].program && i < t->nodes[v].program->n_states; i++)
+			if (!strcmp(t->nodes[v].program->states[i].leader, value))
+				return true;
+	return false;
+}
+
+/* Return whether the roles have changed. */
+static bool fit_roles(struct gn_space *s, const struct gn_pace *pace)
+{
+	bool has_changed = false;
+
+	if (!*pace->roles[0])
+		return false;
+	for (int i = 0; i < GN_ROLES && *pace->roles[i]; i++) {
+		has_changed |= strcmp(s->roles[i] ?: "", pace->roles[i]) != 0;
+		s->roles[i] = pace->roles[i];
+	}
+	s->has_known_leader = marks_leader(s->topology, s->roles[0]);
+	s->triggers |= s->topology->hunt->triggers & 1u << GN_ON_STATE;
+	return has_changed;
+}
+
 bool gn_space_fits(const struct gn_space *s, const struct gn_pace *pace)
 {
 	struct gn_space fitted = *s;
 
 	fit_times(&fitted, pace);
-	return !fitted.hold && fitted.patient_duration == s->patient_duration;
+	return !fitted.hold && fitted.patient_duration == s->patient_duration && !fit_roles(&fitted, pace);
 }
 
 void gn_space_fit(struct gn_space *s, const struct gn_pace *pace)
 {
+	fit_roles(s, pace);
 	fit_times(s, pace);
 	gn_space_list_openings(s);
 }
 
 /* Unless the window is derived, a command may be due at any time. */
-gn_dur gn_space_spare_time(const struct gn_space *s, const struct gn_faults *f)
+int64_t gn_space_spare_time(const struct gn_space *s, const struct gn_faults *f)
 {
 	const struct gn_topology *t = s->topology;
 	gn_time end = !t->n_commands ? s->steady : s->hold ? t->duration : s->until;
 
-	end = GN_MAX(end, s->last_activity);
+	end = GN_MIN(GN_MAX(end, s->last_activity), s->until);
 	for (uint32_t i = 0; i < f->n; i++)
 		end = GN_MAX(end, gn_fault_end(s, &f->all[i]));
-	return (s->until - GN_MIN(end, s->until)) / GN_SEC * GN_SEC;
+	return end > s->until ? -(int64_t)whole_seconds(end - s->until)
+			      : (int64_t)((s->until - end) / GN_SEC * GN_SEC);
+}
+
+/* A recovery from the last fault of the window is worth interrupting too, so a live run may grow. */
+static gn_time latest_end(const struct gn_space *s)
+{
+	const gn_dur growth = 2 * (s->until - s->from);
+	const gn_dur most = s->environment.skips_idle_time ? GN_RUN_MAX : LIVE_DURATION_MAX;
+
+	return s->until +
+	       (s->live && !find_tie(s->topology) && s->patient_duration + growth < most ? growth : 0);
+}
+
+bool gn_space_admits(const struct gn_space *s, const struct gn_faults *f)
+{
+	struct gn_space wider = *s;
+
+	wider.until = latest_end(s);
+	return gn_space_contains(&wider, f);
+}
+
+bool gn_space_can_meet(const struct gn_space *s, uint32_t node, int64_t at)
+{
+	return node < s->topology->n_nodes && s->traits[node] & GN_TRAIT_TARGET && at > (int64_t)s->from &&
+	       (gn_time)at + s->role_wait + s->shortest < latest_end(s);
 }

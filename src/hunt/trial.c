@@ -54,8 +54,9 @@ static int trial_emulate(struct gn_watch *w, struct gn_trial_outcome *ret, struc
 	if (w->has_probed) {
 		/* If the run has failed, its error explains why the probe has lost its connection. */
 		gn_trial_discard(ret, GN_TRIAL_COMPLETE,
-				 *w->reason.text && status != -EINTR && *err->text ? err->text
-										   : w->reason.text);
+				 *w->reason.text && !w->has_timed_out && status != -EINTR && *err->text
+					 ? err->text
+					 : w->reason.text);
 		ret->notes.pace = w->pace;
 		return 0;
 	}

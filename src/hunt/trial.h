@@ -23,6 +23,8 @@ struct gn_trial_notes {
 	bool is_strained;  /* the run was invalid, or short of CPU time */
 	uint64_t digest;   /* of the system calls of a run in virtual time */
 	bool has_disk_gap; /* a real disk would close one of its gaps, or avoid its error */
+	bool has_unread_assertion;
+	int64_t sightings; /* their ID in the journal, or 0 */
 };
 
 struct gn_trial_outcome {

@@ -129,10 +129,17 @@ struct gn_shortfall gn_hunt_shortfall(const struct gn_hunt_options *o, const str
 	return s;
 }
 
+uint32_t gn_hunt_properties(const struct gn_subject *s, const struct gn_hunt_coverage *c)
+{
+	return s->n_properties - (s->assertion != GN_NONE && !(c->held_with_faults >> s->assertion & 1) &&
+				  !c->broken[s->assertion] && !c->has_unread_assertion &&
+				  s->n_properties > 1);
+}
+
 bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property)
 {
 	for (uint32_t i = 0; i < r->n_findings; i++)
-		if (r->findings[i].property == property)
+		if (gn_finding_breaks(&r->findings[i], property))
 			return true;
 	return false;
 }
@@ -163,7 +170,7 @@ enum gn_hunt_verdict gn_hunt_verdict_of(const struct gn_hunt_options *o, const s
 		return r->n_findings ? GN_HUNT_PASSED : GN_HUNT_INCONCLUSIVE;
 	if (r->n_findings)
 		return GN_HUNT_FOUND;
-	for (uint32_t i = 0; i < o->subject->n_properties; i++)
+	for (uint32_t i = 0; i < gn_hunt_properties(o->subject, &r->coverage); i++)
 		if (gn_hunt_doubt(r, i))
 			return GN_HUNT_INCONCLUSIVE;
 	return gn_hunt_shortfall(o, r).is_failure ? GN_HUNT_INCONCLUSIVE : GN_HUNT_PASSED;

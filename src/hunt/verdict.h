@@ -34,6 +34,10 @@ struct gn_shortfall gn_hunt_shortfall(const struct gn_hunt_options *o, const str
 /* Return why @property, or the metric for GN_NONE, has neither passed nor failed, or NULL. */
 const char *gn_hunt_doubt(const struct gn_hunt_result *r, uint32_t property);
 
+/* Return the number of properties to report. The last one is left out if it concerns assertions, and no
+ * program has made any. */
+uint32_t gn_hunt_properties(const struct gn_subject *s, const struct gn_hunt_coverage *c);
+
 bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property);
 
 enum gn_hunt_verdict {

@@ -92,7 +92,7 @@ static bool judge_so_far(struct gn_watch *w)
 {
 	const struct gn_topology *t = w->topology;
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
-	bool has_recovered = true;
+	bool has_recovered = w->subject->undo == GN_NONE || w->control->is_ready;
 	struct gn_err ignored;
 	int r = open_snapshot(w, &db, &ignored);
 
@@ -152,6 +152,7 @@ static void probe_run(void *watch, pid_t pid)
 	if (r)
 		w->reason = why;
 	w->has_probed = true;
+	w->has_timed_out = r == -ETIMEDOUT;
 	if (!w->control->ends)
 		kill(pid, INTERRUPT);
 }

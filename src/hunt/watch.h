@@ -17,7 +17,7 @@ struct gn_watch {
 	struct gn_space *space; /* for a probe; owned */
 	bool notes_executables;
 
-	bool has_probed, needs_real_disk;
+	bool has_probed, has_timed_out, needs_real_disk;
 	struct gn_pace pace;
 	bool has_waited;      /* the cluster had not recovered after @duration */
 	uint32_t broken;      /* the decisive property for which the run was interrupted, or GN_NONE */

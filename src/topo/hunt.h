@@ -29,12 +29,13 @@ struct gn_retest_plan {
 	uint32_t failed, of, digest; /* the measurement of the broken program; @of is 0 without one */
 };
 
-/* A member is 0 if the file does not set its key, except for @max_faults, @openings and @after. */
+/* A member is 0 if the file does not set its key, except for @feedback, @max_faults, @openings and @after. */
 struct gn_hunt_plan {
 	uint32_t kinds, except;	       /* masks with the bit 1 << kind; see config/hunt_keys.h */
 	bool all_kinds;		       /* `kinds: all` */
 	uint32_t triggers;	       /* mask by enum gn_trigger_kind */
 	bool has_triggers;	       /* the file sets that key */
+	uint32_t feedback;	       /* mask by enum gn_feedback_source */
 	uint32_t ignored;	       /* mask of enum gn_default_property */
 	const struct gn_name *targets; /* ranges of hosts and routers, which may overlap */
 	uint32_t n_targets;

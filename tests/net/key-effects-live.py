@@ -513,6 +513,7 @@ UNTRIED |= {"clients.postgres." + key for key in ("host", "port", "user", "datab
                                                   "connections", "setup", "setup_timeout")}
 UNTRIED.add("compose")  # compose-clusters.sh runs a topology with this key
 UNTRIED |= {"observe"}  # behavior.sh tests it
+UNTRIED.add("schedule.preempt")  # tests/virtual/search.sh tests it
 UNTRIED |= {"start_date", "real_time_limit"}  # waits.sh and hangs.sh in tests/virtual test them
 for name, template in SHAPED.items():
     for key, text, before, after in SHAPING:

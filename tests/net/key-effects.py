@@ -164,6 +164,7 @@ CASES += [
 ]
 IN_PROGRAM = PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY
 CASES += [("schedule." + key, IN_PROGRAM % ("node: n1" + rest), a, b) for key, rest, a, b in (
+    ("preempt", "", "1ms", "2ms"),
     ("clock", "", "+1s", "+2s"), ("drift", ", clock: +1s", None, "1%"), ("disk", "", "normal", "full"),
     ("sync_delay", ", disk: slow", "1ms", "2ms"), ("write_rate", ", disk: slow", "1mbps", "2mbps"),
     ("read_delay", ", disk: slow", "1ms", "2ms"), ("probability", ", disk: sync-errors", None, "5%"),

@@ -17,7 +17,7 @@ operations:
   - {name: typo, node: n, run: absent-program}
 checks: [{eventually: ready}]
 EOF
-# perform NAME ENTRIES OPTION...: print the exit status, and the seconds at which each operation began and ended.
+# perform NAME ENTRIES OPTION...: print the exit status, and when each operation began and ended.
 perform() {
 	virtual "$1" t.yaml --set "schedule=[$2]" "${@:3}"
 	echo $? "$(sql "$1/run.db" "SELECT printf('%.0f-%.0f', t_ns / 1e9, until_ns / 1e9) FROM fault

@@ -160,6 +160,12 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 		ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
 		return r;
 	}
+	for (uint32_t i = 0; i < t->n_actions; i++)
+		if (t->actions[i].what == GN_ACTION_PREEMPT)
+			return gn_fail(
+				err, -EINVAL,
+				"entry %u of the schedule: \"preempt\" needs --virtual-time; add that option, or use \"cpu\"",
+				t->actions[i].entry);
 	if (!is(kernel, "uml")) {
 		int r = plan_host(t, kernel, shaper, ret, ret_reason, &missing);
 

@@ -9,6 +9,7 @@
 #include "live/net/connections.h"
 #include "live/node/triggers.h"
 #include "util/proc.h"
+#include "util/observer.h"
 
 static const char *name_of(const struct gn_live_faults *c, uint32_t node)
 {
@@ -103,6 +104,17 @@ static int limit(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 	return 0;
 }
 
+static int preempt(struct gn_live_faults *c, const struct gn_action *a GN_UNUSED, uint32_t node,
+		   struct action_result *row, struct gn_err *err GN_UNUSED)
+{
+	const struct gn_fault *f = gn_active_fault_at(c->in_force, GN_FAULT_PREEMPT, node);
+	const uint64_t netns = (uint32_t)gn_network_netns(c->o.network, node);
+
+	if (!gn_observer_ask(GN_OBSERVER_PREEMPT, netns << 32 | (f ? f->value : 0)))
+		row->note = "it needs --virtual-time";
+	return 0;
+}
+
 /* A held call fails when the supervisor dies, and the program must not get to see that. */
 static bool kill_node(struct gn_nodes *n, uint32_t node)
 {
@@ -194,6 +206,7 @@ static int (*const operations[GN_N_VERBS])(struct gn_live_faults *c, const struc
 	[GN_ACTION_TRUNCATE] = gn_faults_corrupt,
 	[GN_ACTION_CPU] = limit,
 	[GN_ACTION_MEMORY] = limit,
+	[GN_ACTION_PREEMPT] = preempt,
 	[GN_ACTION_OPERATION] = gn_operations_begin,
 };
 

@@ -3,6 +3,7 @@
 
 #include <math.h>
 #include <string.h>
+#include "hunt/probe.h"
 
 #define LAST_SECOND INT64_C(253402300799) /* Unix time of the end of the year 9999 */
 
@@ -135,16 +136,16 @@ static json_t *text_to_json(const struct gn_trial_outcome *o)
 	return valid ? valid : json_string(copy.reasons);
 }
 
-#define NOTES_FORMAT "{s[IIIII] si si sb sb}"
+#define NOTES_FORMAT "s[IIIII] si si sb sb"
 
 static json_t *notes_to_json(const struct gn_trial_notes *n)
 {
 	const struct gn_pace *p = &n->pace;
 
-	return json_pack(NOTES_FORMAT, "pace_ns", (json_int_t)p->start, (json_int_t)p->warm_up,
+	return json_pack("{" NOTES_FORMAT " s[ss]}", "pace_ns", (json_int_t)p->start, (json_int_t)p->warm_up,
 			 (json_int_t)p->notice, (json_int_t)p->failover, (json_int_t)p->recovery, "futile",
 			 n->futile, "deposing", n->deposing, "invalid", n->is_invalid, "strained",
-			 n->is_strained);
+			 n->is_strained, "roles", p->roles[0], p->roles[1]);
 }
 
 /* A worker of an older version sends no notes. */
@@ -153,13 +154,19 @@ static bool notes_from_json(json_t *json, struct gn_trial_notes *ret)
 	json_int_t t[5] = { 0 };
 	int futile = 0, deposing = 0, invalid = 0, strained = 0;
 
-	if (json && json_unpack(json, NOTES_FORMAT, "pace_ns", &t[0], &t[1], &t[2], &t[3], &t[4], "futile",
-				&futile, "deposing", &deposing, "invalid", &invalid, "strained", &strained))
+	if (json &&
+	    json_unpack(json, "{" NOTES_FORMAT "}", "pace_ns", &t[0], &t[1], &t[2], &t[3], &t[4], "futile",
+			&futile, "deposing", &deposing, "invalid", &invalid, "strained", &strained))
 		return false;
-	const struct gn_pace p = { (gn_dur)t[0], (gn_dur)t[1], (gn_dur)t[2], (gn_dur)t[3], (gn_dur)t[4] };
+	const struct gn_pace p = { (gn_dur)t[0], (gn_dur)t[1], (gn_dur)t[2], (gn_dur)t[3],
+				   .recovery = (gn_dur)t[4] };
 
 	*ret = (struct gn_trial_notes){ p,	 (uint32_t)futile, (uint32_t)deposing,
 					invalid, strained,	   .digest = 0 };
+	for (int i = 0; i < GN_ROLES; i++)
+		gn_pace_set_role(&ret->pace, i,
+				 json_string_value(json_array_get(json_object_get(json, "roles"), (size_t)i))
+					 ?: "");
 	return p.warm_up <= p.start &&
 	       (p.start | p.notice | gn_pace_known(p.failover) | gn_pace_known(p.recovery)) <= GN_PACE_MAX;
 }

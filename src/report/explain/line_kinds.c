@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Reduces each line of output to its kind: a hash of what remains without numbers, times, IDs, addresses and
  * node names. */
+#include "report/explain/line_kinds.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -8,11 +10,6 @@
 
 #define CALENDAR "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec"
 enum { ID_LENGTH = 8 }; /* a word of this many hexadecimal letters is an ID */
-
-struct names {
-	uint64_t *hashes; /* sorted */
-	size_t n, cap;
-};
 
 static int compare_hashes(const void *a, const void *b)
 {
@@ -24,7 +21,7 @@ static bool is_in_word(char c)
 	return isalnum((unsigned char)c) || c & 0x80;
 }
 
-static bool is_variable(const struct names *names, const char *word, size_t n)
+static bool is_variable(const struct gn_name_hashes *names, const char *word, size_t n)
 {
 	const uint64_t h = gn_hash_bytes(GN_HASH_START, word, n);
 
@@ -38,27 +35,35 @@ static bool is_variable(const struct names *names, const char *word, size_t n)
 
 /* A word may have inner hyphens, like a UUID, and a sign, like "-sdown" in the log of Redis. Other
  * punctuation and the escape sequences of colors do not count. */
-static int64_t kind_of(const struct names *names, const char *line)
+const char *gn_constant_word(const struct gn_name_hashes *names, const char *line, size_t *ret_length)
 {
-	uint64_t h = GN_HASH_START;
-
 	for (size_t n; *line; line += n ?: 1) {
 		for (n = 0;
 		     is_in_word(line[n]) || (line[n] && strchr("+-", line[n]) && is_in_word(line[n + 1]));)
 			n++;
+		*ret_length = n;
 		if (n && !is_variable(names, line, n))
-			h = gn_hash_bytes(gn_hash_bytes(h, line, n), " ", 1);
+			return line;
 		if (!strncmp(line, "\033[", 2)) {
 			n = 2 + strspn(line + 2, "0123456789;");
 			n += line[n] == 'm';
 		}
 	}
+	return NULL;
+}
+
+static int64_t kind_of(const struct gn_name_hashes *names, const char *line)
+{
+	uint64_t h = GN_HASH_START;
+
+	for (size_t n = 0; (line = gn_constant_word(names, line, &n)); line += n)
+		h = gn_hash_bytes(gn_hash_bytes(h, line, n), " ", 1);
 	return (int64_t)h;
 }
 
-static struct names read_names(sqlite3 *run)
+struct gn_name_hashes gn_name_hashes_read(sqlite3 *run)
 {
-	struct names names = { 0 };
+	struct gn_name_hashes names = { 0 };
 
 	GN_EACH_OPTIONAL_ROW (q, run, "SELECT name FROM node WHERE EXISTS (SELECT 1 FROM output)", GN_NO_ARGS)
 		*GN_APPEND(names.hashes, names.n, names.cap) =
@@ -70,7 +75,7 @@ static struct names read_names(sqlite3 *run)
 
 int64_t gn_explain_kind_of_line(sqlite3 *db, const char *line)
 {
-	const struct names names = read_names(db);
+	const struct gn_name_hashes names = gn_name_hashes_read(db);
 	const int64_t kind = kind_of(&names, line);
 
 	free(names.hashes);
@@ -81,7 +86,7 @@ int64_t gn_explain_kind_of_line(sqlite3 *db, const char *line)
 static int classify(sqlite3 *run, sqlite3 *db, const char *sql, struct gn_err *err)
 {
 	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *insert = NULL;
-	struct names names = read_names(run);
+	struct gn_name_hashes names = gn_name_hashes_read(run);
 	int r = gn_run_query(db, sql, &insert, err);
 
 	GN_EACH_ROW (q, run, "SELECT rowid, line FROM output", GN_NO_ARGS, r, err) {

@@ -41,17 +41,16 @@ static void read_kinds(struct gn_planning *p, const struct gn_raw_hunt *raw, str
 			       gn_drawn_kind_names[__builtin_ctz(h->kinds & h->except)]);
 }
 
-static void read_triggers(struct gn_planning *p, const struct gn_raw_hunt *raw, struct gn_hunt_plan *h)
+/* Read a list whose @n keywords are followed by `none`. The default is all of them. */
+static uint32_t read_subset(struct gn_planning *p, const struct gn_raw_hunt *raw, const char *name,
+			    unsigned n)
 {
-	const uint32_t none = 1u << GN_ON_OUTPUT, listed = read_mask(p, raw, "triggers");
+	const struct gn_field *list = gn_field_of(raw, gn_key_find(&gn_hunt_schema, name));
+	const uint32_t none = 1u << n, listed = read_mask(p, raw, name);
 
-	h->has_triggers = raw->triggers.at != NULL;
-	h->triggers = h->has_triggers					 ? listed & ~none
-		      : !h->kinds || h->kinds & 1u << GN_DRAWN_LOSE_DATA ? none - 1
-									 : 0;
-	if (listed & none && h->triggers)
-		gn_value_error(p, raw->triggers.at,
-			       "\"none\" excludes the other triggers; remove it or them");
+	if (listed > none)
+		gn_value_error(p, list->at, "\"none\" excludes the other %s; remove it or them", name);
+	return list->at ? listed & ~none : none - 1;
 }
 
 static void read_targets(struct gn_planning *p, const struct gn_field *written, struct gn_hunt_plan *h)
@@ -149,7 +148,10 @@ int gn_planning_hunt(struct gn_planning *p)
 	};
 	p->t.hunt = h;
 	read_kinds(p, raw, h);
-	read_triggers(p, raw, h);
+	h->has_triggers = raw->triggers.at != NULL;
+	if (h->has_triggers || !h->kinds || h->kinds & 1u << GN_DRAWN_LOSE_DATA)
+		h->triggers = read_subset(p, raw, "triggers", GN_TRIGGER_KINDS);
+	h->feedback = read_subset(p, raw, "feedback", GN_FEEDBACK_SOURCES);
 	if (h->longest && h->longest < h->shortest)
 		gn_value_error(p, raw->longest.at, "\"longest\" must be at least \"shortest\" (%s)",
 			       raw->shortest.at->text);

@@ -63,7 +63,9 @@ static bool has_kill(const struct gn_candidate *c)
 static void investigate(rule *r, uint32_t fewest, uint32_t most, uint32_t failures)
 {
 	const char text[] = "duration: 30s\nnodes: [{name: n, count: 3}]\n";
-	const struct gn_subject subject = { .properties = { { .name = "crash" } }, .n_properties = 1 };
+	const struct gn_subject subject = { .properties = { { .name = "crash" } },
+					    .n_properties = 1,
+					    .assertion = GN_NONE };
 	struct gn_hunt_options o = { &subject, .dir = "/nonexistent" };
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines errors = { .n = 0 };
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;

@@ -5,7 +5,7 @@
 
 #include <glob.h>
 
-#include "hunt/space.h"
+#include "hunt/strategies.h"
 #include "hunt/shrink.h"
 #include "topo/hunt.h"
 #include "topo/load/warnings.h"
@@ -65,14 +65,14 @@ static struct fixture open_space(const char *file, const char *text, bool live)
 	assert_string_equal(f.error, "")
 
 /* Return the topology with the run's duration and with @lines after its own schedule. */
-static char *with_faults(const struct fixture *f, const char *lines)
+static char *with_faults(const struct fixture *f, const char *lines, gn_dur growth)
 {
 	struct gn_arena arena = { 0 };
 	struct gn_diagnostics diag = { .n = 0 };
 	struct gn_yaml_reader r = { .arena = &arena, .diag = &diag, .limits = gn_limits_default() };
 	GN_CLEANUP(gn_free_p)
 	char *added = gn_format("duration: %lluns\nuntil: duration\nschedule:\n%s",
-				(unsigned long long)f->s->duration, lines);
+				(unsigned long long)(f->s->duration + growth), lines);
 	const char *own = gn_topology_resolved(f->t);
 	struct gn_yaml *root = gn_yaml_read_text(&r, "t.yaml", own, strlen(own));
 	struct gn_yaml *more = gn_yaml_read_text(&r, "t.yaml", added, strlen(added));
@@ -100,17 +100,41 @@ static char *with_faults(const struct fixture *f, const char *lines)
 static void assert_loads(const struct fixture *f, const struct gn_faults *faults)
 {
 	GN_CLEANUP(gn_free_p) char *lines = gn_space_format(f->s, faults);
-	GN_CLEANUP(gn_free_p) char *text = with_faults(f, lines);
+	GN_CLEANUP(gn_free_p)
+	char *text = with_faults(f, lines, (gn_dur)-GN_MIN(gn_space_spare_time(f->s, faults), 0));
 	const enum gn_backend backend = f->live ? GN_BACKEND_LIVE : GN_BACKEND_SIM;
 	char error[1024], warning[GN_PARTITION_TEXT];
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = load_from("t.yaml", text, f->live, error);
 
 	if (!t || t->n_warnings > f->t->n_warnings)
 		fail_msg("%s: %s\n%s", f->t->name, t ? t->warnings[t->n_warnings - 1] : error, lines);
-	assert_true(gn_space_contains(f->s, faults));
+	assert_true(gn_space_admits(f->s, faults));
 	assert_int_equal(gn_partition_warning(t, warning), gn_partition_warning(f->t, warning));
 	assert_int_equal(!gn_ignored_key_warning(t, backend, 0), !gn_ignored_key_warning(f->t, backend, 0));
 	assert_true(f->live || !gn_topology_check_sim(t, NULL));
+}
+
+/* Each run shows a random behavior, by which the later ones are steered. */
+static void assert_strategies_load(struct fixture *f, int n)
+{
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	struct gn_kept_run run;
+
+	for (uint32_t i = 1; i <= (uint32_t)n; i++) {
+		GN_CLEANUP(gn_free_p) char *text = gn_format("step %u", i);
+		const struct gn_sighting s = { i % 2 ? GN_FEEDBACK_OUTPUT : GN_FEEDBACK_FILES,
+					       "n",
+					       text,
+					       i % 2 ? "no" : "/var/*.log",
+					       1,
+					       f->s->targets[i % f->s->n_targets],
+					       (int64_t)gn_rand_below(&f->random, f->s->duration) };
+		json_auto_t *json = json_pack("{s[[io]]}", "sightings", 0, gn_sighting_to_json(&s));
+
+		gn_strategy_draw(f->s, &b, i, &run);
+		assert_loads(f, &run.faults);
+		gn_behaviors_add(&b, f->s, json, i, &run);
+	}
 }
 
 static void assert_draws_load(struct fixture *f, int n)
@@ -126,8 +150,11 @@ static void assert_draws_load(struct fixture *f, int n)
 		for (int k = 0; i % 3 == 2 && k < 10; k++)
 			gn_space_mutate(f->s, &f->random, &faults);
 		assert_int_not_equal(faults.n, 0);
+		assert_true(gn_space_contains(f->s, &faults));
 		assert_loads(f, &faults);
 	}
+	if (gn_has_programs(f->t))
+		assert_strategies_load(f, n);
 }
 
 static void draws_load_in_examples(void **state)
@@ -285,28 +312,28 @@ static void faults_read_like_a_schedule(void **state)
 					      { 1, { GN_TARGET_LEADER } },
 					      { .n = 0 },
 					      0,
-					      { .count = 0 } },
+					      .operation = 0 },
 					    { GN_DRAWN_PARTITION,
 					      2 * GN_SEC,
 					      6 * GN_SEC,
 					      { 2, { 0, 5 } },
 					      { .n = 0 },
 					      0,
-					      { .count = 0 } },
+					      .operation = 0 },
 					    { GN_DRAWN_POWER_OFF,
 					      9 * GN_SEC,
 					      GN_SEC,
 					      { 5, { 0, 1, 2, 3, 4 } },
 					      { .n = 0 },
 					      0,
-					      { .count = 0 } },
+					      .operation = 0 },
 					    { GN_DRAWN_ONE_WAY,
 					      11 * GN_SEC,
 					      GN_SEC,
 					      { 1, { 2 } },
 					      { .n = 0 },
 					      1,
-					      { .count = 0 } },
+					      .operation = 0 },
 				    } };
 
 	(void)state;
@@ -509,7 +536,7 @@ static void every_pace_keeps_all_openings(void **state GN_UNUSED)
 
 		for (int k = 0; k < 4; k++)
 			t[k] = gn_rand_below(&random, 120 * GN_SEC) >> gn_rand_below(&random, 8);
-		gn_space_fit(f.s, &(struct gn_pace){ t[0] + t[1], t[1], 0, t[2], t[3] });
+		gn_space_fit(f.s, &(struct gn_pace){ t[0] + t[1], t[1], 0, t[2], .recovery = t[3] });
 		const struct gn_drawn_fault *pause = opening(&f, "pause the leader")->faults.all;
 
 		assert_int_equal(f.s->n_openings, n);

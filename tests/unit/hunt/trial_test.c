@@ -119,7 +119,7 @@ static void only_clients_that_last_must_recover(void **state GN_UNUSED)
 
 	assert_int_equal(again->topology->n_checks, 1);
 	assert_string_equal(again->topology->checks[0].subject, "use");
-	assert_properties(s, "crash no-recovery");
+	assert_properties(s, "crash no-recovery assertion");
 	gn_subject_free(s);
 	gn_subject_free(again);
 }
@@ -133,7 +133,7 @@ static void default_properties_are_added_once(void **state GN_UNUSED)
 		{ PUSH "hunt: {ignore: informed}\n", "crash" },
 		{ NODES "gossip: {protocol: swim}\nevents: [{at: 1s}]\n", "crash uninformed disagreement" },
 		{ SERVICE "duration: 9s\nchecks: [{max_outage: 1s}]\nschedule: [{run: 'true', node: c}]\n",
-		  "crash command outage no-recovery" },
+		  "crash command outage no-recovery assertion" },
 	};
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(cases); i++) {
