@@ -6,6 +6,7 @@
 
 #include "hunt/behavior.h"
 #include "hunt/kinds.h"
+#include "report/format.h"
 #include "topo/client.h"
 #include "util/log.h"
 #include "util/save.h"
@@ -194,8 +195,8 @@ static int read_file(const char *path, json_t **ret, struct gn_err *err)
 	struct stat st;
 
 	if (stat(path, &st) || access(path, R_OK))
-		return gn_fail(err, -EINVAL, "cannot read %s: %m; name the directory of an earlier live hunt",
-			       path);
+		return gn_fail(err, -EINVAL, "cannot read %s: %s; name the directory of an earlier live hunt",
+			       path, strerror(errno));
 	*ret = S_ISREG(st.st_mode) && st.st_size <= SIZE_MAX_MIB << 20 ? json_load_file(path, 0, NULL) : NULL;
 	if (json_integer_value(json_object_get(*ret, "format")) == FORMAT &&
 	    json_array_size(json_object_get(*ret, "runs")) <= GN_BEHAVIORS_MAX)
@@ -233,8 +234,8 @@ int gn_corpus_inherit(struct gn_behaviors *b, const struct gn_topology *t, const
 	for (size_t i = 0; i < json_array_size(list); i++)
 		unusable += !add_behavior(b, t, json_array_get(list, i));
 	b->n_inherited_runs = b->n_kept;
-	gn_log(GN_LOG_INFO, "starting from %zu runs and %zu kinds of behavior that earlier hunts have kept",
-	       b->n_kept, b->n);
+	gn_log(GN_LOG_INFO, "starting from %zu run%s that earlier hunts have kept", b->n_kept,
+	       gn_plural(b->n_kept));
 	if (unusable)
 		gn_log(GN_LOG_WARNING,
 		       "%zu of their faults and behaviors do not fit this topology, and are left out",

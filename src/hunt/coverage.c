@@ -87,7 +87,7 @@ int gn_hunter_count_run(struct gn_hunter *h, const struct gn_candidate *c, const
 				coverage->last_unjudged[i] = *o;
 		}
 		coverage->complete_with_faults += c->faults.n > 0;
-		coverage->has_unread_assertion |= o->notes.has_unread_assertion;
+		coverage->unread_assertions += o->notes.has_unread_assertion;
 		coverage->failovers += o->notes.deposing != 0;
 		coverage->held_with_faults |= c->faults.n ? o->held : 0;
 		coverage->recovered_late += o->extended && o->extended < c->extension && o->held;

@@ -79,12 +79,12 @@ static inline bool gn_finding_breaks(const struct gn_finding *f, uint32_t proper
 /* What the runs of the search have exercised. Shrinking does not count. */
 struct gn_hunt_coverage {
 	uint32_t runs, invalid, refused, complete_with_faults;
-	uint32_t recovered_late; /* failures that disappeared with a longer quiet period */
-	uint32_t uninvestigated; /* failures that the hunt had no time to investigate */
-	uint32_t premature;	 /* failures that only the missing pace could tell from slowness */
-	uint32_t overloads;	 /* failures that occurred only beside the hunt's other runs */
-	bool has_unread_assertion;
-	uint32_t failovers;			  /* runs in which a fault deposed a leader */
+	uint32_t recovered_late;    /* failures that disappeared with a longer quiet period */
+	uint32_t uninvestigated;    /* failures that the hunt had no time to investigate */
+	uint32_t premature;	    /* failures that only the missing pace could tell from slowness */
+	uint32_t overloads;	    /* failures that occurred only beside the hunt's other runs */
+	uint32_t unread_assertions; /* runs in which an assertion could not be read */
+	uint32_t failovers;	    /* runs in which a fault deposed a leader */
 	uint64_t held_with_faults, recovers_late; /* masks of properties */
 	uint64_t faults[GN_DRAWN_KINDS];
 	uint32_t overlapped[GN_DRAWN_KINDS]; /* mask of the kinds that were active at the same time */

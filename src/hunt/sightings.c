@@ -18,8 +18,8 @@ static const char events[] =
 	"   JOIN state_source USING (node, name) WHERE value = leader), rowid) FROM state"
 	" UNION ALL SELECT ?3, node, t_ns, path, what FROM file_operation"
 	" UNION ALL SELECT ?4, node, t_ns, value, executable FROM code_coverage, json_each(reached)"
-	" UNION ALL SELECT ?5, node, t_ns, message, hit AND (condition OR kind = 'always') FROM assertion"
-	"  WHERE kind IN ('sometimes', 'reachable', 'always'))"
+	" UNION ALL SELECT ?5, node, t_ns, message, hit AND (condition OR kind GLOB 'always*') FROM assertion"
+	"  WHERE kind IN ('sometimes', 'reachable', 'always') OR hit AND condition)"
 	" JOIN node ON id = node WHERE t_ns < ?6 OR source IN (?4, ?5) ORDER BY t_ns, source";
 enum column { SOURCE, NODE, TIME, TEXT, DETAIL, GROUP };
 
@@ -53,7 +53,7 @@ static void describe_line(const struct gn_name_hashes *names, const char *line, 
 	}
 }
 
-/* Each word with a digit becomes a wildcard. Only a new file can fire a trigger on writes. */
+/* Each number or ID becomes a wildcard. Only a new file can fire a trigger on writes. */
 static void describe_file(const char *what, const char *path, struct description *ret)
 {
 	char *const glob = ret->text + snprintf(ret->text, ROLE_MAX, "%.10s ", what), *end = glob;
@@ -63,7 +63,7 @@ static void describe_file(const char *what, const char *path, struct description
 			n++;
 		if (n >= (size_t)(ret->text + sizeof(ret->text) - end))
 			return;
-		end = strcspn(path, "0123456789") < n ? stpcpy(end, "*") : mempcpy(end, path, n);
+		end = gn_is_number_or_id(path, n) ? stpcpy(end, "*") : mempcpy(end, path, n);
 	}
 	if (!strcmp(what, "create"))
 		offer_pattern(ret, glob, (size_t)(end - glob));

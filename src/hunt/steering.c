@@ -26,6 +26,8 @@ static uint32_t interest_of(const struct gn_space *s, const struct gn_known_beha
 		return 0;
 	const uint32_t per_run = e->count / GN_MAX(b->runs, 1u);
 
+	if (e->source == GN_FEEDBACK_FILES && !(s->triggers & 1u << GN_ON_SYNC))
+		return 1 << 12; /* a fault without a trigger comes too late for most steps */
 	/* A long way to a behavior leaves little room to go on. */
 	return (by_source[e->source] << (b->was_attempted ? 15 : 16)) /
 	       (33 - (uint32_t)__builtin_clz(per_run | 1)) /

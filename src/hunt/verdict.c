@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "report/format.h"
+#include "topo/operation.h"
 #include "util/printable.h"
 
 /* An opening is futile after this many valid runs without effect. An election can take long by chance. */
@@ -75,6 +76,26 @@ static bool lacks_failover(const struct gn_space *s, const struct gn_hunt_result
 	return false;
 }
 
+/* An operation may suit only one role, so one of its scenarios is enough. */
+static bool has_failing_operation(const struct gn_space *s, const struct gn_hunt_result *r,
+				  struct gn_err *ret)
+{
+	uint64_t given_up = 0, others = 0;
+
+	for (uint32_t i = 0; i < s->n_openings; i++) {
+		const struct gn_drawn_fault *f = s->openings[i].faults.all;
+		uint64_t *mask = gn_opening_status_of(s, r, i) == GN_OPENING_FUTILE ? &given_up : &others;
+
+		*mask |= (uint64_t)(f->kind == GN_DRAWN_OPERATION) << f->operation;
+	}
+	given_up &= ~others;
+	if (given_up)
+		gn_fail(ret, 0,
+			"the operation %s did not work even without other faults; schedule it in one run, whose table \"output\" has its messages",
+			s->topology->operations[__builtin_ctzll(given_up)].name);
+	return given_up;
+}
+
 /* Print each thing that a larger budget would have done, with a semicolon. Return: the time that this needs.
  */
 static gn_dur print_undone(const struct gn_space *s, const struct gn_hunt_result *r, FILE *out)
@@ -109,7 +130,13 @@ struct gn_shortfall gn_hunt_shortfall(const struct gn_hunt_options *o, const str
 
 	if (!o->subject->options.live || o->subject->metric || r->n_findings)
 		return s;
-	s.is_failure = lacks_failover(o->space, r, &s.text);
+	s.is_failure = lacks_failover(o->space, r, &s.text) || has_failing_operation(o->space, r, &s.text);
+	if (!s.is_failure && r->coverage.unread_assertions) {
+		gn_fail(&s.text, 0,
+			"an assertion could not be read in %u of the runs, and may have been a violation; see gossipnet-behavior(7) for the format and its limits",
+			r->coverage.unread_assertions);
+		s.is_failure = true;
+	}
 	if (s.is_failure)
 		return s;
 	s.needed = (print_undone(o->space, r, gn_string_begin(&text)) + MINUTE - 1) / MINUTE * MINUTE;
@@ -132,8 +159,7 @@ struct gn_shortfall gn_hunt_shortfall(const struct gn_hunt_options *o, const str
 uint32_t gn_hunt_properties(const struct gn_subject *s, const struct gn_hunt_coverage *c)
 {
 	return s->n_properties - (s->assertion != GN_NONE && !(c->held_with_faults >> s->assertion & 1) &&
-				  !c->broken[s->assertion] && !c->has_unread_assertion &&
-				  s->n_properties > 1);
+				  !c->broken[s->assertion] && s->n_properties > 1);
 }
 
 bool gn_hunt_has_finding(const struct gn_hunt_result *r, uint32_t property)

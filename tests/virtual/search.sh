@@ -16,6 +16,8 @@ sub claim {
 	print $f qq({"antithesis_assert": {"assert_type": "$_[0]", "condition": $_[1], "message": "$_[2]"}}\n);
 }
 claim 'always', 'false', 'no compaction is half done' and exit 1 if -d '/var/lib/new' && !$ENV{FIXED};
+claim 'always', 'false', 'Go application under test compiled with CGO enabled'; # as the Go SDK does
+claim 'always', '0', 'malformed' if $ENV{SLOPPY};
 claim 'sometimes', 'false', 'the log is empty';
 for (my $i = 0; ; $i++) {
 	select undef, undef, undef, 0.7;
@@ -46,6 +48,8 @@ same "the same search without feedback misses it" "$? $(summary blind behavior.s
 has "random words do not stay new" "$(<blind.log)" '^no new behavior appeared after run [1-3] of 12'
 has "an assertion that never held is listed" "$(grep -A1 '^assertions that' blind.log)" '^  the log is empty$'
 has "the report has the file operations" "$(<blind/report.md)" '^ +12 +1  db: delete /var/lib/new$'
+hunt sloppy compactor.yaml --runs 2 --set nodes.db.environment.SLOPPY=1
+has "an unreadable assertion is no pass" "$? $(summary sloppy inconclusive)" '^1 an assertion could not be read'
 
 hunt whole compactor.yaml "${fixed[@]}" --runs 12 --cores 3
 "$GN" hunt compactor.yaml --virtual-time "${fixed[@]}" --runs 12 --cores 1 -o killed >/dev/null 2>&1 &
@@ -73,7 +77,7 @@ nodes:
   - name: db
     ready: {port: 7000}
     command: [perl, -MIO::Socket, -e, '$s = IO::Socket::INET->new(LocalPort => 7000, Proto => "udp");
-      $s->recv($m, 99), $s->send($m) for 1 .. 200; die "the log is full\n"']
+      $s->recv($m, 99), $s->send($m) for 1 .. 100; die "the log is full\n"']
   - {name: app}
 clients: [{name: c, node: app, target: db, udp: {port: 7000, send: x}}]
 hunt: {kinds: [load, duplicate], openings: false, max_faults: 2}
@@ -92,6 +96,8 @@ EOF
 hunt drain drain.yaml --runs 40
 same "an operation is combined with a fault" "$(summary drain 'findings[0].file') $(summary drain 'findings[0].faults')" \
 	'undo.yaml 2'
+hunt useless drain.yaml --runs 4 --set operations.0.run=false --set hunt.kinds=operation
+has "one that never works is no pass" "$? $(summary useless inconclusive)" '^1 the operation drain did not work'
 
 # The program fails if 10 ms pass between two of its system calls.
 echo '{duration: 3s, network: {}, nodes: [{name: n, count: 2, command: [perl, "-MTime::HiRes=time,sleep", -e,

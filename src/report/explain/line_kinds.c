@@ -9,7 +9,7 @@
 #include "report/explain/steps.h"
 
 #define CALENDAR "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec"
-enum { ID_LENGTH = 8 }; /* a word of this many hexadecimal letters is an ID */
+enum { ID_LENGTH = 8 }; /* a word of this many hexadecimal or random letters is an ID */
 
 static int compare_hashes(const void *a, const void *b)
 {
@@ -21,15 +21,25 @@ static bool is_in_word(char c)
 	return isalnum((unsigned char)c) || c & 0x80;
 }
 
+/* Random letters have more capitals than a name in camel case. */
+bool gn_is_number_or_id(const char *word, size_t n)
+{
+	size_t upper = 0, lower = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		if (isdigit((unsigned char)word[i]))
+			return true;
+		upper += isupper((unsigned char)word[i]) != 0;
+		lower += islower((unsigned char)word[i]) != 0;
+	}
+	return n >= ID_LENGTH && (strspn(word, "abcdefABCDEF") == n || (lower && 3 * upper > n));
+}
+
 static bool is_variable(const struct gn_name_hashes *names, const char *word, size_t n)
 {
 	const uint64_t h = gn_hash_bytes(GN_HASH_START, word, n);
 
-	for (size_t i = 0; i < n; i++)
-		if (isdigit((unsigned char)word[i]))
-			return true;
-	return (n == 3 && memmem(CALENDAR, strlen(CALENDAR), word, n)) ||
-	       (n >= ID_LENGTH && strspn(word, "abcdefABCDEF") == n) ||
+	return (n == 3 && memmem(CALENDAR, strlen(CALENDAR), word, n)) || gn_is_number_or_id(word, n) ||
 	       (names->n && bsearch(&h, names->hashes, names->n, sizeof(h), compare_hashes));
 }
 

@@ -7,6 +7,9 @@
 #include "util/json_span.h"
 #include "util/printable.h"
 
+/* The Go SDK violates this assertion itself if it could not link the library of the Antithesis platform. */
+#define SDK_BUILD_CHECK "Go application under test compiled with CGO enabled"
+
 /* Copy a string without its quotes and escapes, and any other value as it is. */
 static void copy_member(struct gn_json_span object, const char *name, char *ret, size_t size)
 {
@@ -60,5 +63,5 @@ int gn_assertion_parse(const char *line, size_t n, struct gn_assertion *ret)
 	copy_member(place, "begin_line", number, sizeof(number));
 	if (*file)
 		snprintf(ret->location, sizeof(ret->location), "%s%s%s", file, *number ? ":" : "", number);
-	return 1;
+	return strcmp(ret->message, SDK_BUILD_CHECK) != 0;
 }
