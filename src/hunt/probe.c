@@ -10,7 +10,6 @@
 #include "store/reader.h"
 #include "topo/client.h"
 #include "topo/schedule/actions.h"
-#include "util/printable.h"
 
 /* Without a known leader, the probe removes up to this many nodes, one after the other. */
 enum { VICTIMS_MAX = 7, POLL_MS = 200 };
@@ -282,14 +281,6 @@ static void observe_roles(const struct probe *p, struct gn_pace *pace)
 	GN_EACH_OPTIONAL_ROW (q, p->db, roles, GN_NO_ARGS)
 		for (int i = 0; i < GN_ROLES; i++)
 			gn_pace_set_role(pace, i, gn_db_string(q, i));
-}
-
-void gn_pace_set_role(struct gn_pace *pace, int role, const char *value)
-{
-	snprintf(pace->roles[role], GN_ROLE_TEXT, "%s", value);
-	gn_make_printable(pace->roles[role]);
-	if (strcmp(pace->roles[role], value))
-		*pace->roles[role] = '\0';
 }
 
 static void probe_done(struct probe *p)

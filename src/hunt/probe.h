@@ -6,7 +6,10 @@
  */
 #pragma once
 
+#include <string.h>
+
 #include "hunt/space.h"
+#include "util/printable.h"
 
 /* Return a duration for the run of a probe that waits at most @limit for a failover. */
 gn_dur gn_probe_duration(const struct gn_space *s, gn_dur limit);
@@ -18,4 +21,10 @@ int gn_probe(const struct gn_space *s, const char *dir, gn_dur limit, bool is_st
 	     struct gn_err *err);
 
 /* Record the untrusted @value for a @role, unless a selector could not name it. */
-void gn_pace_set_role(struct gn_pace *pace, int role, const char *value);
+static inline void gn_pace_set_role(struct gn_pace *pace, int role, const char *value)
+{
+	snprintf(pace->roles[role], GN_ROLE_TEXT, "%s", value);
+	gn_make_printable(pace->roles[role]);
+	if (strcmp(pace->roles[role], value))
+		*pace->roles[role] = '\0';
+}
