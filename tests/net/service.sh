@@ -72,9 +72,10 @@ timing within "the outage of the pause, s" "$(sql gate/run.db 'SELECT outage_ns 
 span=$(sql gate/run.db "SELECT printf('from %.2f s to %.2f s', min(acknowledged_ns) / 1e9, max(acknowledged_ns) / 1e9) FROM lost_write")
 has "lost writes have their times" "$(cat said)" "^  $(grep -c forgot gate/nodes/s/output) of put, acknowledged by s $span$"
 # The server counts from its first request, which the audit sends before time zero.
-lost() { sql gate/run.db "SELECT ($1(acknowledged_ns) - (SELECT min(t_ns) FROM audit)) / 1e9 FROM lost_write"; }
-timing within "the first lost write, s" "$(lost min)" 0.2 0.3
-timing within "the last lost write, s" "$(lost max)" 0.7 0.9
+lost() { sql gate/run.db "SELECT ($1(acknowledged_ns) - o.t_ns) / 1e9 FROM lost_write, output AS o
+	WHERE line LIKE 'forget begins%'"; }
+timing within "the first lost write, s into the period" "$(lost min)" 0 0.1
+timing within "the last lost write, s into the period" "$(lost max)" 0.5 0.7
 
 cat >down.yaml <<'Y'
 include: base.yaml
