@@ -71,7 +71,7 @@ static const struct {
 	      "  - {at: 1s, kill: n1, loss: 5%, node: n2}\n  - {at: 1s, heal: false}\n",
 	  "t.yaml:4:5: a schedule entry needs one of these actions: set, down, up, flap, partition, "
 	  "cut, heal, kill, leave, restart, roll, pause, resume, power-off, power-on, reset-connections, signal, "
-	  "flush-arp, drop-next, cpu, memory, clock, disk, flip-bit, truncate, churn, run, sleep, load, operation\n"
+	  "flush-arp, drop-next, cpu, memory, clock, disk, flip-bit, truncate, churn, run, sleep, load, operation, preempt\n"
 	  "t.yaml:5:14: unknown key \"kil\" (did you mean \"kill\"?)\n"
 	  "t.yaml:6:24: kill and pause are separate actions; put each in its own schedule entry\n"
 	  "t.yaml:7:24: the action \"kill\" does not accept the key \"loss\"\n"
