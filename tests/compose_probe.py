@@ -22,6 +22,9 @@ GN = os.environ.get("GN") or str(TESTS.parent / "gossipnet")
 PROJECT = "gnprobe"
 TAG = "gnprobe-image:local"
 TIMEOUT = 240
+# Unlike Docker, gossipnet tells each container where to write assertions; see gossipnet-behavior(7).
+ADDED = ("ANTITHESIS_OUTPUT_DIR=/dev/gossipnet-inbox",
+         "ANTITHESIS_SDK_LOCAL_OUTPUT=/dev/gossipnet-inbox/local.jsonl")
 # Each engine has its own files at these places.
 ENGINE_MOUNTS = re.compile(r"/(proc|sys|dev(?!/shm$)|run/gossipnet|\.gossipnet)(/|$)"
                            r"|/etc/(hosts|hostname|resolv\.conf)$|.*/docker-init$")
@@ -82,7 +85,8 @@ def report_of(output, generated_name, questions):
 
     hostname = fields(output, "hostname")[0]
     return {"arguments": words("arguments"),
-            "environment": sorted(v for v in words("environment") if v != "HOSTNAME=" + hostname),
+            "environment": sorted(v for v in words("environment")
+                                  if v not in ("HOSTNAME=" + hostname, *ADDED)),
             "has HOSTNAME": "HOSTNAME=" + hostname in words("environment"),
             "user": fields(output, "user")[0], "directory": fields(output, "directory")[0],
             "hostname": "generated" if hostname == generated_name else hostname,

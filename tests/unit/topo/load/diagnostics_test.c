@@ -232,7 +232,7 @@ static const struct {
 	  "t.yaml:1:1: unknown key \"nods\" (did you mean \"nodes\"?)\n" },
 	{ "unknown key, no neighbour", LAN "colour: red\n",
 	  "t.yaml:3:1: unknown key \"colour\"; the valid keys of a topology are name, seed, duration, "
-	  "until, start_date, real_time_limit, "
+	  "until, start_date, observe, real_time_limit, "
 	  "log, capture, resource_interval, ports_from, port_names, include, compose, nodes, regions, links, "
 	  "networks, generate, routes, lan, routing, strict, tuned, network, gossip, events, folder, "
 	  "schedule, operations, clients, checks, hunt, retest\n" },
