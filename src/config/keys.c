@@ -780,6 +780,8 @@ static const struct gn_key action_keys[] = {
 	  .choices = data_losses, .default_note = "writes on a real disk, and otherwise nothing", .support = &live_only },
 	{ "client", "with load, the names of the clients", GN_TYPE_VALUES, FIELD(gn_raw_action, client),
 	  .default_note = "all but those with api", .support = &live_only },
+	{ "may_fail", "with operation, a failure of its command \"run\" leaves no gap", GN_TYPE_BOOL,
+	  FIELD(gn_raw_action, may_fail), .max = 1, .value = "false", .support = &live_only },
 	{ "value_size", "with load, the length of $PADDING in the requests", GN_TYPE_SIZE, FIELD(gn_raw_action, value_size),
 	  .min = 4, .max = 60 * 1024, .value = "4", .support = &live_only },
 	{ "until", "time at which churn stops", GN_TYPE_DURATION, FIELD(gn_raw_action, until), .max = GN_RUN_MAX,

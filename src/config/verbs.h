@@ -187,7 +187,7 @@
 	     ("perform this one of the topology's operations in the node", GN_TYPE_NAME, \
 	      .support = &live_only), \
 	     .targets = GN_ACTS_ON_NODES, .kind = GN_FAULT_OPERATION, .inverse = GN_ACTION_OPERATION, \
-	     .is_stamped_before = true, .accepts = "for every repeat", .needs = "node") \
+	     .is_stamped_before = true, .accepts = "for every repeat may_fail", .needs = "node") \
 	VERB(PREEMPT, "preempt", \
 	     ("in virtual time, give the node's threads random priorities, and rare pauses of up to " \
 	      "this time", GN_TYPE_DURATION, .min = GN_MSEC, .max = 4 * GN_SEC, .support = &live_only), \

@@ -198,6 +198,7 @@ struct gn_action {
 	const struct gn_selection *selection;
 	const struct gn_choice *choice;
 	enum gn_data_loss loses; /* for POWER_OFF */
+	bool may_fail;		 /* the operation counts even if its command fails */
 	bool wipes;		 /* the program's next start begins with empty private directories */
 	bool expects_crash;	 /* the program must exit abnormally after this action */
 	/*

@@ -266,6 +266,8 @@ add("host", "operations.", OWN % ("{@ name: ~o, node: ~a, run: exit}", ONCE + ",
     undo=("echo a", "echo b"))
 add("host", "operations.", OWN % ("{node: ~a, run: echo a, @ node: ~a, run: echo b}", ONCE),
     name=("~o}, {name: ~p", "~p}, {name: ~o"))
+add("alone", "schedule.", "sql: SELECT count(*) FROM gap\noperations: {name: o, node: n, run: exit 1}"
+    "\nduration: 1s\nschedule: {@ operation: o, node: n1}", may_fail="true")
 add("alone", "operations.", "sql: SELECT count(*) FROM fault\noperations: {@ name: o, run: exit}"
     "\nduration: 1s\nschedule: {operation: o, node: {random: n, count: 2}}", node=("n", "n1"))
 add("host", "schedule.", OWN % ("{name: ~o, node: ~a, run: echo a}, {name: ~p, node: ~a, run: echo b}",

@@ -207,6 +207,8 @@ CASES += [("schedule.load", LOAD % "for: 1ms", "50%", "200%"),
           ("schedule.client", LOAD % "load: 0%", None, "k"),
           ("schedule.value_size", LOAD % "load: 200%", None, "1k"),
           ("operations", "operations: @", None, "[{name: a, node: n1, run: date}]"),
+          ("schedule.may_fail", "operations: [{name: a, node: n1, run: date}]\n"
+           + ENTRY % "operation: a, node: n1", None, "true"),
           ("schedule.operation", "operations: [{name: a, node: n1, run: date}]\n" + ENTRY % "node: n1",
            None, "a")]
 CASES += [("nodes." + key, NODE, None, value)

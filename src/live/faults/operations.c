@@ -149,7 +149,7 @@ int gn_operations_report(struct gn_live_faults *c, uint32_t node, struct gn_comm
 			"%s: cannot execute this command in %s: %s; correct it, or install its program",
 			c->o.topology->commands[r->command].place, c->o.topology->nodes[node].name,
 			o->error.text);
-	if (!o->undoes && r->outcome)
+	if (!o->undoes && r->outcome && !o->action.may_fail)
 		record_failed_run(c, o, o->error.text);
 	else if (!o->undoes)
 		gn_no_effect_hit(&c->futile, o->action.entry);

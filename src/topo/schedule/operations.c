@@ -81,6 +81,7 @@ void gn_schedule_operation(struct gn_schedule *s)
 	const struct gn_user_operation *o = find(&s->p->t, name->text);
 	struct gn_action a = { .what = GN_ACTION_OPERATION,
 			       .operation = o,
+			       .may_fail = raw->may_fail.number,
 			       .value = raw->lasting.number,
 			       .target = gn_schedule_text(s, raw->node.at) };
 	char text[GN_NODE_NAME_MAX + 1];
