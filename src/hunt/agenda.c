@@ -12,7 +12,7 @@
 enum { BACKOFF_RUNS = 2 };
 /* The first openings find most bugs, and give the search its first behavior, so few runs come between them.
  */
-enum { FIRST_OPENINGS = 10 };
+enum { FIRST_OPENINGS = 12 };
 
 static bool has_agenda(const struct gn_hunter *h)
 {

@@ -9,11 +9,11 @@
 /* If more different words than this follow the same prefix, the further ones count as a variable (He et al.,
  * "Drain: An online log parsing approach with fixed depth tree", ICWS 2017). */
 enum { FAN_OUT_MAX = 24 };
-#define MOMENT_GAP ((int64_t)(20 * GN_MSEC)) /* a longer pause separates two moments */
 
 struct prefix {
 	uint64_t hash;
-	uint32_t successors, behavior, moment;
+	uint32_t successors, behavior;
+	struct gn_behavior_family family;
 };
 
 static int compare_prefixes(const void *a, const void *b)
@@ -25,7 +25,7 @@ static int compare_prefixes(const void *a, const void *b)
 static struct prefix *extend(struct gn_behaviors *b, struct prefix *p, const char *word, size_t n,
 			     bool may_add)
 {
-	const struct prefix key = { gn_hash_bytes(p->hash + 1, word, n), 0, GN_NONE, GN_NONE };
+	const struct prefix key = { gn_hash_bytes(p->hash + 1, word, n), 0, GN_NONE, { .moment = GN_NONE } };
 	struct prefix **found = tfind(&key, &b->prefixes, compare_prefixes);
 
 	if (found || !may_add)
@@ -69,14 +69,18 @@ struct gn_known_behavior *gn_behaviors_find(struct gn_behaviors *b, const struct
 	if (p && !is_literal)
 		p = extend(b, p, s->role, strlen(s->role) + 1, has_room);
 	if (p && p->behavior == GN_NONE && has_room) {
+		struct prefix *trigger =
+			*s->pattern ? extend(b, &root, s->pattern, strlen(s->pattern), true) : NULL;
+
 		p->behavior = (uint32_t)b->n;
 		b->n_counters += is_counter;
 		*GN_APPEND(b->all, b->n, b->cap) =
 			(struct gn_known_behavior){ { s->source, keep_text(b, s->role), keep_text(b, s->text),
-						      keep_text(b, s->pattern), 0, s->node, s->at },
+						      keep_text(b, s->pattern), 0, s->node, s->at,
+						      s->concludes },
 						    .fewest_faults = UINT32_MAX,
 						    .kept_run = GN_NONE,
-						    .moment = &text->moment };
+						    .family = &(trigger ?: text)->family };
 	}
 	if (p && p->behavior != GN_NONE)
 		return &b->all[p->behavior];
@@ -88,29 +92,32 @@ void gn_behaviors_set_example(struct gn_behaviors *b, struct gn_known_behavior *
 			      const struct gn_sighting *s)
 {
 	known->example.node = s->node;
+	known->vain_waits = 0;
 	known->example.at = s->at;
+	known->example.concludes = s->concludes;
 	if (strcmp(known->example.pattern, s->pattern))
 		known->example.pattern = keep_text(b, s->pattern);
 }
 
 json_t *gn_sighting_to_json(const struct gn_sighting *s)
 {
-	return json_pack("[isssiiI]", s->source, s->role, s->text, s->pattern, s->count, s->node,
-			 (json_int_t)s->at);
+	return json_pack("[isssiiIb]", s->source, s->role, s->text, s->pattern, s->count, s->node,
+			 (json_int_t)s->at, s->concludes);
 }
 
 bool gn_sighting_from_json(json_t *json, struct gn_sighting *ret)
 {
-	int source, count, node;
+	int source, count, node, concludes;
 	json_int_t at;
 
-	if (json_unpack(json, "[isssiiI]", &source, &ret->role, &ret->text, &ret->pattern, &count, &node,
-			&at))
+	if (json_unpack(json, "[isssiiIb]", &source, &ret->role, &ret->text, &ret->pattern, &count, &node,
+			&at, &concludes))
 		return false;
 	ret->source = (enum gn_feedback_source)source;
 	ret->count = (uint32_t)count;
 	ret->node = (uint32_t)node;
 	ret->at = at;
+	ret->concludes = concludes;
 	return (unsigned)source < GN_FEEDBACK_SOURCES && gn_is_drawn_pattern(ret->pattern);
 }
 
@@ -141,7 +148,8 @@ static struct gn_known_behavior *count(struct gn_behaviors *b, const struct gn_s
 	if (!known || !s->count || known->last_run == b->last_run || gn_is_common_counter(known))
 		return NULL;
 	known->last_run = b->last_run;
-	known->example.count += GN_MIN(s->count, INT32_MAX - known->example.count);
+	known->family->count += s->count;
+	known->family->conclusions += s->concludes ? s->count : 0;
 	if (!known->runs++)
 		known->first_run = b->last_run;
 	if (known->runs == 1 && !known->is_inherited)
@@ -184,11 +192,11 @@ void gn_behaviors_add(struct gn_behaviors *b, const struct gn_space *space, json
 			*GN_APPEND(b->kept, b->n_kept, b->cap_kept) = *run;
 		known->kept_run = index;
 		gn_behaviors_set_example(b, known, &s);
-		if (*known->moment != GN_NONE)
+		if (known->family->moment != GN_NONE)
 			continue;
-		if (previous == INT64_MIN || first - previous > MOMENT_GAP)
+		if (previous == INT64_MIN || first - previous > GN_MOMENT_GAP)
 			*GN_APPEND(b->attempts, b->n_moments, b->cap_moments) = 0;
-		*known->moment = (uint32_t)b->n_moments - 1;
+		known->family->moment = (uint32_t)b->n_moments - 1;
 		previous = first;
 	}
 }
@@ -200,4 +208,5 @@ void gn_behaviors_done(struct gn_behaviors *b)
 	free(b->all);
 	free(b->kept);
 	free(b->attempts);
+	free(b->points);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * What the programs have done in the runs of a hunt, and the runs that the hunt keeps because of it.
- * sightings.c reduces a run to its behavior, behavior.c accumulates that, steering.c derives new runs from
- * it, corpus.c passes it on to a later hunt, and reached.c describes it.
+ * sightings.c reduces a run to its behavior, behavior.c accumulates that, steering.c and crash_points.c
+ * derive new runs from it, corpus.c passes it on to a later hunt, and reached.c describes it.
  */
 #pragma once
 
@@ -11,6 +11,7 @@
 #include "hunt/space.h"
 
 enum { GN_BEHAVIOR_TEXT = 200, GN_BEHAVIORS_MAX = 20000, GN_COUNTERS_MAX = 500000 };
+#define GN_MOMENT_GAP ((int64_t)(20 * GN_MSEC)) /* a longer pause separates two moments */
 
 /* One behavior in one run. All strings are printable. */
 struct gn_sighting {
@@ -21,17 +22,26 @@ struct gn_sighting {
 	uint32_t count;	     /* 0 for an assertion that is declared, but was not satisfied */
 	uint32_t node;	     /* this and @at describe a random one of the occurrences */
 	int64_t at;
+	bool concludes; /* the line is usually the last of a step that changes files */
+};
+
+/* The behaviors that a trigger cannot tell apart, such as one line in different roles. */
+struct gn_behavior_family {
+	uint32_t moment;      /* GN_NONE until a fault could have met one of them */
+	uint64_t count;	      /* of their occurrences in this hunt */
+	uint64_t conclusions; /* those of the sightings that have .concludes */
+	bool was_attempted;
 };
 
 struct gn_known_behavior {
-	/* The sighting in @kept_run, except that .count is the total of all runs. */
-	struct gn_sighting example;
+	struct gn_sighting example;	    /* in @kept_run */
 	uint32_t runs, first_run, last_run; /* of this hunt */
+	uint32_t vain_waits;		    /* of triggers for the behavior, since it has had this example */
 	uint32_t fewest_faults;		    /* that have preceded an example in this hunt */
-	bool is_inherited, was_attempted;
+	bool is_inherited;
 	uint32_t misses;   /* the number of earlier hunts in a row that have not reached it */
 	uint32_t kept_run; /* GN_NONE until a fault could have met the behavior */
-	uint32_t *moment;  /* likewise; shared by all roles */
+	struct gn_behavior_family *family;
 };
 
 /* Programs have too many counters to store them all for every run, so a hunt stops counting these. */
@@ -45,6 +55,13 @@ struct gn_kept_run {
 	struct gn_faults faults;
 };
 
+/* A call on a kind of file, at which a program can crash. */
+struct gn_crash_point {
+	const struct gn_group *group;
+	struct gn_drawn_trigger when;
+	uint32_t attempts;
+};
+
 struct gn_behaviors {
 	struct gn_known_behavior *all;
 	size_t n, cap, n_counters;
@@ -54,6 +71,8 @@ struct gn_behaviors {
 	 * compaction. This array has the number of runs that were aimed at each. */
 	uint32_t *attempts;
 	size_t n_moments, cap_moments;
+	struct gn_crash_point *points;
+	size_t n_points, cap_points;
 	uint32_t runs, last_run, last_novel_run; /* the number of observed runs, and two of their positions */
 	uint32_t steered_runs;
 	uint32_t earlier_draws, draws; /* the numbers that earlier hunts and this one have used for runs */
@@ -89,6 +108,16 @@ void gn_behaviors_add(struct gn_behaviors *b, const struct gn_space *s, json_t *
  * there is none. */
 bool gn_behaviors_steer(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
 			struct gn_kept_run *ret);
+
+/* Note that the fault @f has had no effect in its run. */
+void gn_steering_miss(struct gn_behaviors *b, const struct gn_drawn_fault *f);
+
+/* Draw a run with crashes at the points that have had the fewest attempts. Return: false if there are none.
+ */
+bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
+			  struct gn_kept_run *ret);
+/* Like gn_steering_miss(). */
+void gn_crash_points_miss(struct gn_behaviors *b, const struct gn_space *s, const struct gn_drawn_fault *f);
 
 /* Read the corpus.json of the hunt in @dir. The caller releases *@ret even after a failure. */
 int gn_corpus_read(const char *dir, json_t **ret, struct gn_err *err);

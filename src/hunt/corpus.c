@@ -75,7 +75,7 @@ int gn_corpus_save(const struct gn_behaviors *b, const struct gn_topology *t, co
 	for (size_t i = 0; i < b->n; i++) {
 		const struct gn_known_behavior *k = &b->all[i];
 		const bool is_kept = k->kept_run != GN_NONE;
-		const uint32_t attempts = is_kept ? b->attempts[*k->moment] : 0,
+		const uint32_t attempts = is_kept ? b->attempts[k->family->moment] : 0,
 			       misses = k->runs ? 0 : k->misses + 1;
 
 		if (k->example.source == GN_FEEDBACK_COVERAGE || misses >= (k->is_inherited ? MISSES_MAX : 1))
@@ -84,13 +84,13 @@ int gn_corpus_save(const struct gn_behaviors *b, const struct gn_topology *t, co
 			json_array_append_new(runs, run_to_json(t, &b->kept[k->kept_run]));
 			run_numbers[k->kept_run] = (int)json_array_size(runs);
 		}
-		if (is_kept && !moment_numbers[*k->moment])
-			moment_numbers[*k->moment] = ++moments;
+		if (is_kept && !moment_numbers[k->family->moment])
+			moment_numbers[k->family->moment] = ++moments;
 		json_array_append_new(list, json_pack(BEHAVIOR, "example", gn_sighting_to_json(&k->example),
 						      "node", NAME_OF(t, k->example.node), "run",
 						      is_kept ? run_numbers[k->kept_run] : 0, "moment",
-						      is_kept ? moment_numbers[*k->moment] : 0, "attempts",
-						      attempts, "misses", misses));
+						      is_kept ? moment_numbers[k->family->moment] : 0,
+						      "attempts", attempts, "misses", misses));
 	}
 	json_auto_t *corpus = json_pack("{si si so so}", "format", FORMAT, "draws",
 					GN_MAX(b->draws, b->earlier_draws), "runs", runs, "behavior", list);
@@ -186,7 +186,7 @@ static bool add_behavior(struct gn_behaviors *b, const struct gn_topology *t, js
 	k->is_inherited = true;
 	k->misses = misses;
 	k->kept_run = run ? run - 1 : GN_NONE;
-	*k->moment = moment ? moment - 1 : *k->moment;
+	k->family->moment = moment ? moment - 1 : k->family->moment;
 	return true;
 }
 

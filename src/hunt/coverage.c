@@ -5,9 +5,13 @@
 #include "util/log.h"
 #include "util/printable.h"
 
-static void count_faults(struct gn_hunt_coverage *c, const struct gn_faults *f)
+static void count_faults(struct gn_hunt_coverage *c, const struct gn_faults *f, uint32_t futile)
 {
 	for (const struct gn_drawn_fault *a = f->all; a < f->all + f->n; a++) {
+		const uint64_t operation = a->kind == GN_DRAWN_OPERATION ? UINT64_C(1) << a->operation : 0;
+
+		c->tried_operations |= operation;
+		c->working_operations |= futile >> (a - f->all) & 1 ? 0 : operation;
 		c->faults[a->kind]++;
 		for (const struct gn_drawn_fault *b = a + 1; b < f->all + f->n && b->at < a->at + a->duration;
 		     b++) {
@@ -43,6 +47,7 @@ static int exclude_refused_kinds(struct gn_hunter *h, const struct gn_candidate 
 		if (o.status != GN_TRIAL_REFUSED)
 			continue;
 		gn_make_printable(o.reasons);
+		h->result->coverage.refused_kinds |= 1u << kind;
 		if (!(*enabled &= ~(1u << kind)))
 			return gn_fail(err, -EIO, "no fault can be injected: %s", o.reasons);
 		gn_log(GN_LOG_WARNING, "drawing no more faults of the kind %s: %s", gn_drawn_kind_names[kind],
@@ -60,9 +65,13 @@ static void count_behavior(struct gn_hunter *h, const struct gn_candidate *c,
 	struct gn_behaviors *b = &h->result->behaviors;
 	struct gn_kept_run run = { c->seed, c->faults };
 
-	for (uint32_t i = run.faults.n; i--;)
-		if (o->notes.futile >> i & 1 && run.faults.all[i].kind != GN_DRAWN_OPERATION)
-			gn_faults_remove(&run.faults, i, 1);
+	for (uint32_t i = run.faults.n; i--;) {
+		if (!(o->notes.futile >> i & 1) || run.faults.all[i].kind == GN_DRAWN_OPERATION)
+			continue;
+		gn_steering_miss(b, &run.faults.all[i]);
+		gn_crash_points_miss(b, h->o->space, &run.faults.all[i]);
+		gn_faults_remove(&run.faults, i, 1);
+	}
 	b->steered_runs += c->is_steered;
 	b->draws = GN_MAX(b->draws, c->number);
 	gn_behaviors_add(b, h->o->space, sightings, h->result->coverage.runs,
@@ -79,7 +88,7 @@ int gn_hunter_count_run(struct gn_hunter *h, const struct gn_candidate *c, const
 		count_behavior(h, c, o);
 	if (o->status == GN_TRIAL_COMPLETE) {
 		h->injected_kinds |= gn_faults_kinds(&c->faults);
-		count_faults(coverage, &c->faults);
+		count_faults(coverage, &c->faults, o->notes.futile);
 		for (uint32_t i = 0; i < h->o->subject->n_properties; i++) {
 			coverage->held[i] += o->held >> i & 1;
 			coverage->broken[i] += o->broken >> i & 1;

@@ -71,8 +71,8 @@ bool gn_faults_equal(const struct gn_faults *a, const struct gn_faults *b)
 
 		if (x->kind != y->kind || x->at != y->at || x->duration != y->duration ||
 		    x->severity != y->severity || x->operation != y->operation ||
-		    memcmp(&x->when, &y->when, sizeof(x->when)) || !are_equal(&x->targets, &y->targets) ||
-		    !are_equal(&x->peers, &y->peers))
+		    x->may_fail != y->may_fail || memcmp(&x->when, &y->when, sizeof(x->when)) ||
+		    !are_equal(&x->targets, &y->targets) || !are_equal(&x->peers, &y->peers))
 			return false;
 	}
 	return a->n == b->n;

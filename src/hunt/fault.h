@@ -29,6 +29,7 @@ struct gn_drawn_fault {
 	/* An index into the kind's amounts, such as 10, 30 and 60 % of loss. 0 is the mildest. */
 	uint32_t severity;
 	uint32_t operation; /* for that kind, an index into the topology's operations */
+	bool may_fail;	    /* the operation has failed in a run that needed it */
 	/* Unless .count is 0, the fault waits from @at on for that many events. Without a .node, writes and
 	 * syncs are those of the targets. Without a .pattern, they concern any file, and the state is that of
 	 * a leader. */

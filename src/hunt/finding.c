@@ -273,11 +273,20 @@ static int shrink_stage(struct investigation *v, struct gn_err *err)
 	return r ? GN_MIN(r, 0) : gn_shrink(s, v->stage, best, err);
 }
 
-static struct gn_candidate without_faults(struct gn_candidate c, uint32_t mask)
+/* Remove the faults in @mask from @c. A failed operation that the shrinker has left has had an effect, such
+ * as a change of membership that timed out, so it stays. */
+static struct gn_candidate without_futile(struct gn_candidate c, uint32_t mask)
 {
-	for (uint32_t i = c.faults.n; i--;)
-		if (mask >> i & 1)
+	for (uint32_t i = c.faults.n; i--;) {
+		struct gn_drawn_fault *f = &c.faults.all[i];
+
+		if (!(mask >> i & 1))
+			continue;
+		if (f->kind == GN_DRAWN_OPERATION && !f->may_fail)
+			f->may_fail = true;
+		else
 			gn_faults_remove(&c.faults, i, 1);
+	}
 	return c;
 }
 
@@ -290,7 +299,7 @@ static int drop_futile_faults(struct investigation *v, struct gn_err *err)
 
 	for (uint32_t i = 0;
 	     r >= 0 && f->outcome.notes.futile && i < (v->h->o->space->fixed_seed ? 1 : OTHER_SEEDS); i++) {
-		struct gn_candidate c = without_faults(f->shrunk, f->outcome.notes.futile);
+		struct gn_candidate c = without_futile(f->shrunk, f->outcome.notes.futile);
 
 		c.seed += i;
 		r = recurs(v, &c, 1, err);
@@ -438,7 +447,7 @@ static int adopt_most_reliable(struct investigation *v, struct gn_err *err)
 	     stage--)
 		r = adopt(v, v->before[stage], f->failures ? f->failures + 3 : 1, err);
 	if (!r && !v->h->is_exact && v->futile)
-		r = adopt(v, without_faults(f->shrunk, v->futile), 1, err);
+		r = adopt(v, without_futile(f->shrunk, v->futile), 1, err);
 	if (r || !f->shrunk.faults.n || f->property == GN_NONE || v->h->is_exact || f->failures >= RELIABLE)
 		return r;
 	/* A rare failure may have nothing to do with the faults. */

@@ -138,6 +138,7 @@ static void put_variable(const struct writer *w, const struct gn_drawn_fault *f,
 		put_string(s->topology->operations[f->operation].name, out);
 	} else if (name == 'U') {
 		put_template(w, f, f->duration ? ", for: $D" : "", out);
+		fputs(f->may_fail ? ", may_fail: true" : "", out);
 	} else if (name == 'J') {
 		fputs(w->has_jitter ? ", jitter: 0ms" : "", out);
 	} else if (name == 'F') {
@@ -174,7 +175,9 @@ static void put_trigger(const struct gn_space *s, const struct gn_drawn_fault *f
 		fputs(", node: ", out);
 		put_string(g ? g->name : gn_node_name(s->topology, f->when.node, name), out);
 	} else if (gn_trigger_holds_call(f->when.kind)) {
-		fputs("/, node: ", out);
+		if (*f->when.pattern)
+			put_string(f->when.pattern, out);
+		fputs(*f->when.pattern ? ", node: " : "/, node: ", out);
 		put_targets(s, f, &f->targets, false, out);
 	} else {
 		put_string(f->when.kind == GN_ON_STATE ? s->roles[0]

@@ -85,7 +85,9 @@ struct gn_hunt_coverage {
 	uint32_t overloads;	    /* failures that occurred only beside the hunt's other runs */
 	uint32_t unread_assertions; /* runs in which an assertion could not be read */
 	uint32_t failovers;	    /* runs in which a fault deposed a leader */
-	uint64_t held_with_faults, recovers_late; /* masks of properties */
+	uint64_t held_with_faults, recovers_late;      /* masks of properties */
+	uint32_t refused_kinds;			       /* mask */
+	uint64_t tried_operations, working_operations; /* masks */
 	uint64_t faults[GN_DRAWN_KINDS];
 	uint32_t overlapped[GN_DRAWN_KINDS]; /* mask of the kinds that were active at the same time */
 	uint32_t held[GN_PROPERTIES_MAX], broken[GN_PROPERTIES_MAX]; /* numbers of runs */

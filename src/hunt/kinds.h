@@ -31,7 +31,7 @@ struct gn_kind_row {
 	/* The schedule entry after its verb. $T stands for the targets, $S for the same as a list, $P for the
 	 * peers, $L for the ends of the link, $A for the amount, $D for the duration, and $F for the timing
 	 * of flaps. $J removes any jitter, which must not exceed the delay. $O is the name of the
-	 * operation, and $U its duration if it has an undo. */
+	 * operation, and $U stands for its options. */
 	const char *entry;
 	enum gn_fault_scope scope;
 	uint32_t weight;	    /* relative frequency in a simulated hunt */
@@ -127,7 +127,7 @@ bool gn_space_can_draw(const struct gn_space *s, enum gn_drawn_kind kind);
 gn_dur gn_space_time_scale(const struct gn_space *s);
 
 /* Draw a fault of @kind like those of the opening scenarios, without a start or a trigger. @node may also be
- * GN_TARGET_LEADER, or GN_NONE for any or all targets. The result may lie outside @s. */
+ * a role, or GN_NONE for any or all targets. The result may lie outside @s. */
 struct gn_drawn_fault gn_space_draw_step(const struct gn_space *s, struct gn_rand *random,
 					 enum gn_drawn_kind kind, uint32_t node);
 

@@ -50,7 +50,7 @@ struct step {
 		GN_DRAWN_CUT, 0, LEADER_AND_PEERS, LONG \
 	}
 
-/* The scenarios that differ most come first, for hunts that end early. */
+/* The scenarios that differ most or have found bugs come first, for hunts that end early. */
 /* clang-format off */
 static const struct scenario {
 	const char *title;
@@ -62,9 +62,6 @@ static const struct scenario {
 	{ "step the leader's clock back", { { GN_DRAWN_CLOCK, 3, LEADER, LONG } } },
 	{ "stall the leader's syncs", { { GN_DRAWN_SLOW_DISK, 3, LEADER, LONG } } },
 	{ "restart the leader", { { GN_DRAWN_KILL, 0, LEADER, BRIEF } } },
-	/* The log is compacted while a member lacks it. */
-	{ "restart a follower under a high load",
-	  { { GN_DRAWN_KILL, 0, FOLLOWER, LONG }, { GN_DRAWN_LOAD, 2, ALL, ALONGSIDE } } },
 	{ "reorder all packets", { { GN_DRAWN_REORDER, 1, ALL, LONG } } },
 	/* The clients reach both the old and the new leader, and may still be waiting when the cut heals. */
 	{ "cut the leader off from its peers", { CUT_OFF_LEADER } },
@@ -74,23 +71,32 @@ static const struct scenario {
 	  { { GN_DRAWN_KILL, 0, LEADER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_ELECTION } } },
 	{ "power off a node that catches up after a restart",
 	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
+	{ "power off a node in its first start", { { GN_DRAWN_LOSE_DATA, 1, MEMBER, AT_FIRST_START } } },
+	/* The log is compacted while a member lacks it. */
+	{ "restart a follower under a high load",
+	  { { GN_DRAWN_KILL, 0, FOLLOWER, LONG }, { GN_DRAWN_LOAD, 2, ALL, ALONGSIDE } } },
+	{ "isolate a follower", { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG } } },
+	{ "delay each node in turn", { { GN_DRAWN_DELAY, 1, EACH_IN_TURN, LONG } } },
+	/* A leader has had no time to step down, and cannot learn of its successor. */
+	{ "wake a leader that is cut off", { CUT_OFF_LEADER, { GN_DRAWN_PAUSE, 0, LEADER, WITHIN } } },
+	/* A lease outlives the election. */
+	{ "cut off the leader and step its clock", { CUT_OFF_LEADER, { GN_DRAWN_CLOCK, 3, LEADER, ALONGSIDE } } },
+	/* A write is acknowledged while it is being synced. */
+	{ "power off all nodes at an acknowledgment",
+	  { { GN_DRAWN_SLOW_DISK, 1, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
+	/* Syncs as slow as those may exceed the timeout of the clients. */
+	{ "power off all nodes at a prompt acknowledgment",
+	  { { GN_DRAWN_SLOW_DISK, 0, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
 	{ "kill a node while it restarts",
 	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_KILL, 0, MEMBER, IN_RESTART } } },
-	{ "power off a node in its first start", { { GN_DRAWN_LOSE_DATA, 1, MEMBER, AT_FIRST_START } } },
-	{ "delay each node in turn", { { GN_DRAWN_DELAY, 1, EACH_IN_TURN, LONG } } },
 	{ "preempt all threads", { { GN_DRAWN_PREEMPT, 1, ALL, LONG } } },
 	{ "isolate the leader", { { GN_DRAWN_PARTITION, 0, LEADER, LONG } } },
 	{ "power off each node in turn", { { GN_DRAWN_LOSE_DATA, 0, EACH_IN_TURN, BRIEF } } },
 	{ "cut the leader's incoming traffic", { { GN_DRAWN_ONE_WAY, 1, LEADER, LONG } } },
 	{ "power off all nodes and lose metadata", { { GN_DRAWN_LOSE_DATA, 2, ALL, BRIEF } } },
-	{ "isolate a follower", { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG } } },
 	{ "cut a follower off from the leader", { { GN_DRAWN_CUT, 0, LEADER_AND_FOLLOWER, LONG } } },
 	{ "step the leader's clock forward", { { GN_DRAWN_CLOCK, 2, LEADER, LONG } } },
 	{ "step a follower's clock forward", { { GN_DRAWN_CLOCK, 2, FOLLOWER, LONG } } },
-	/* A leader has had no time to step down, and cannot learn of its successor. */
-	{ "wake a leader that is cut off", { CUT_OFF_LEADER, { GN_DRAWN_PAUSE, 0, LEADER, WITHIN } } },
-	/* A lease outlives the election. */
-	{ "cut off the leader and step its clock", { CUT_OFF_LEADER, { GN_DRAWN_CLOCK, 3, LEADER, ALONGSIDE } } },
 	/* A log that has been overwritten is read from the disk. */
 	{ "restart all nodes after a cut", { CUT_OFF_LEADER, { GN_DRAWN_KILL, 0, ALL, AFTERWARD } } },
 	/* A member with an outdated log takes part in an election. */
@@ -101,12 +107,6 @@ static const struct scenario {
 	  { { GN_DRAWN_PARTITION, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
 	{ "restart the leader while a node catches up",
 	  { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_CATCH_UP } } },
-	/* A write is acknowledged while it is being synced. */
-	{ "power off all nodes at an acknowledgment",
-	  { { GN_DRAWN_SLOW_DISK, 1, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
-	/* Syncs as slow as those may exceed the timeout of the clients. */
-	{ "power off all nodes at a prompt acknowledgment",
-	  { { GN_DRAWN_SLOW_DISK, 0, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
 };
 /* clang-format on */
 
@@ -330,7 +330,7 @@ static void add_operation(struct gn_space *s, uint32_t operation, struct stand_i
 		add_opening(s, &c, (struct stand_in){ gn_space_operator(s, operation), true });
 }
 
-/* The user's operations come first, so that a mistake in their commands shows at once. */
+/* The user's operations come first, so that an error in their commands shows at once. */
 void gn_space_list_openings(struct gn_space *s)
 {
 	const struct gn_topology *t = s->topology;
@@ -398,16 +398,20 @@ struct gn_drawn_fault gn_space_draw_step(const struct gn_space *s, struct gn_ran
 	const uint32_t variants =
 		kind == GN_DRAWN_OPERATION ? s->topology->n_operations : gn_kind_severities(kind);
 	const gn_dur scale = gn_space_time_scale(s);
-	struct step o = { kind, (uint32_t)gn_rand_below(random, variants), LEADER, LONG };
+	struct step o = { kind, (uint32_t)gn_rand_below(random, variants),
+			  node == GN_TARGET_FOLLOWER ? FOLLOWER : LEADER, LONG };
 	struct gn_faults faults = { .n = 0 };
 
+	/* Only a long delay exceeds the timeouts of the peers. */
+	if ((kind == GN_DRAWN_SLOW_DISK || kind == GN_DRAWN_DELAY) && gn_one_in(random, 2))
+		o.severity = variants - 1;
 	if (kind == GN_DRAWN_CUT)
 		o.victim = gn_one_in(random, 4) ? LEADER_AND_FOLLOWER : LEADER_AND_PEERS;
 	else if (node == GN_NONE && (restarts(kind) || gn_kind_rows[kind].scope == GN_ON_LINK) &&
 		 gn_one_in(random, 3))
 		o.victim = ALL;
 	struct gn_drawn_fault *f =
-		append(s, &o, (struct stand_in){ (uint32_t)index, node != GN_TARGET_LEADER }, 0, &faults);
+		append(s, &o, (struct stand_in){ (uint32_t)index, !gn_is_role(node) }, 0, &faults);
 	const bool is_brief = restarts(kind) || kind == GN_DRAWN_OPERATION
 				      ? o.victim == ALL || gn_one_in(random, 2)
 				      : gn_one_in(random, 6);

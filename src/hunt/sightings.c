@@ -8,7 +8,8 @@
 
 enum { WORDS_MAX = 16, ROLE_MAX = 32, PHRASE_MIN = 4 };
 
-/* The columns are those of enum column. What the programs do while the run stops them is left out. */
+/* The columns are those of enum column. What the programs do while the run stops them is left out. In virtual
+ * time, a line has the time of the file operation that precedes it. */
 static const char events[] =
 	"SELECT source, node - 1, t_ns, text, detail, ifnull(grp, name) FROM ("
 	" SELECT ?1 AS source, node, t_ns, line AS text, NULL AS detail FROM output"
@@ -20,7 +21,8 @@ static const char events[] =
 	" UNION ALL SELECT ?4, node, t_ns, value, executable FROM code_coverage, json_each(reached)"
 	" UNION ALL SELECT ?5, node, t_ns, message, hit AND (condition OR kind GLOB 'always*') FROM assertion"
 	"  WHERE kind IN ('sometimes', 'reachable', 'always') OR hit AND condition)"
-	" JOIN node ON id = node WHERE t_ns < ?6 OR source IN (?4, ?5) ORDER BY t_ns, source";
+	" JOIN node ON id = node WHERE t_ns < ?6 OR source IN (?4, ?5)"
+	" ORDER BY t_ns, source <> ?3, source";
 enum column { SOURCE, NODE, TIME, TEXT, DETAIL, GROUP };
 
 struct description {
@@ -72,11 +74,35 @@ static void describe_file(const char *what, const char *path, struct description
 struct reading {
 	struct gn_behaviors run, *known;
 	struct gn_name_hashes names;
-	char (*roles)[ROLE_MAX]; /* by node */
-	int64_t *first;		 /* by behavior */
-	size_t n_first, cap_first;
+	struct node_history {
+		char role[ROLE_MAX];
+		int64_t changed_files; /* when that last happened, or 0 */
+		int64_t concluded;     /* the time of the last line if it closely followed that, or 0 */
+		size_t conclusion;     /* the behavior of that line */
+	} * nodes;
+	struct occurrences {
+		int64_t first;
+		uint32_t conclusions;
+	} * seen; /* by behavior */
+	size_t n_seen, cap_seen;
 	struct gn_rand random;
 };
+
+/* A line after a change of files counts as the conclusion of that step until another line follows closely. */
+static void track_steps(struct reading *r, const struct gn_sighting *s, size_t behavior)
+{
+	struct node_history *n = &r->nodes[s->node];
+
+	if (s->source == GN_FEEDBACK_FILES)
+		n->changed_files = s->at;
+	if (s->source != GN_FEEDBACK_OUTPUT)
+		return;
+	if (n->concluded && s->at - n->concluded <= GN_MOMENT_GAP)
+		r->seen[n->conclusion].conclusions--;
+	n->concluded = n->changed_files && s->at - n->changed_files <= GN_MOMENT_GAP ? s->at : 0;
+	n->conclusion = behavior;
+	r->seen[behavior].conclusions += n->concluded != 0;
+}
 
 /* A fault cannot meet what happens before time zero, so later occurrences are preferred as the example. */
 static void add(struct reading *r, const struct gn_sighting *s)
@@ -86,10 +112,11 @@ static void add(struct reading *r, const struct gn_sighting *s)
 	struct gn_known_behavior *b =
 		before && gn_is_common_counter(before) ? NULL : gn_behaviors_find(&r->run, s);
 
-	if (r->n_first < r->run.n)
-		*GN_APPEND(r->first, r->n_first, r->cap_first) = s->at;
+	if (r->n_seen < r->run.n)
+		*GN_APPEND(r->seen, r->n_seen, r->cap_seen) = (struct occurrences){ s->at, 0 };
 	if (!b || !s->count || (before && b->example.count))
 		return;
+	track_steps(r, s, (size_t)(b - r->run.all));
 	if (!b->example.count++ || b->example.at <= 0 || !gn_rand_below(&r->random, b->example.count))
 		gn_behaviors_set_example(&r->run, b, s);
 }
@@ -105,8 +132,8 @@ static void read_event(struct reading *r, sqlite3_stmt *q)
 				 d.pattern,
 				 1,
 				 (uint32_t)sqlite3_column_int(q, NODE),
-				 sqlite3_column_int64(q, TIME) };
-	char *state = r->roles[s.node];
+				 .at = sqlite3_column_int64(q, TIME) };
+	char *state = r->nodes[s.node].role;
 
 	snprintf(role, sizeof(role), "%s%s%s", gn_db_string(q, GROUP), *state ? " as " : "", state);
 	if (s.source == GN_FEEDBACK_OUTPUT) {
@@ -142,7 +169,7 @@ json_t *gn_sightings_read(const char *dir, struct gn_behaviors *known, struct gn
 	const int64_t nodes = gn_db_number(db, "SELECT max(id) FROM node", GN_NO_ARGS);
 	struct reading r = { .known = known,
 			     .names = gn_name_hashes_read(db),
-			     .roles = gn_alloc((size_t)nodes + 1, sizeof(*r.roles)) };
+			     .nodes = gn_alloc((size_t)nodes + 1, sizeof(*r.nodes)) };
 	json_auto_t *list = json_array();
 
 	gn_rand_init(&r.random, (uint64_t)gn_run_meta_int(db, "seed", 0), GN_RAND_MUTATION, 0);
@@ -154,13 +181,17 @@ json_t *gn_sightings_read(const char *dir, struct gn_behaviors *known, struct gn
 		     failed, err)
 		if (sqlite3_column_int(q, NODE) >= 0)
 			read_event(&r, q);
-	for (size_t i = 0; i < r.run.n; i++)
-		json_array_append_new(list, json_pack("[Io]", (json_int_t)r.first[i],
-						      gn_sighting_to_json(&r.run.all[i].example)));
+	for (size_t i = 0; i < r.run.n; i++) {
+		struct gn_sighting *s = &r.run.all[i].example;
+
+		s->concludes = 2 * r.seen[i].conclusions > s->count;
+		json_array_append_new(list,
+				      json_pack("[Io]", (json_int_t)r.seen[i].first, gn_sighting_to_json(s)));
+	}
 	gn_behaviors_done(&r.run);
 	free(r.names.hashes);
-	free(r.roles);
-	free(r.first);
+	free(r.nodes);
+	free(r.seen);
 	return failed ? NULL
 		      : json_pack("{sO sI sb}", "sightings", list, "counters",
 				  (json_int_t)gn_db_number(db, counters, GN_NO_ARGS), "full", r.run.is_full);

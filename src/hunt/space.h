@@ -148,6 +148,9 @@ bool gn_space_contains(const struct gn_space *s, const struct gn_faults *f);
 /* Likewise, but the faults of a live run may end after the window if the file allows a longer run. */
 bool gn_space_admits(const struct gn_space *s, const struct gn_faults *f);
 
+/* Append @f to @faults if @s admits the result. Return: whether it does. */
+bool gn_space_try_append(const struct gn_space *s, struct gn_faults *faults, const struct gn_drawn_fault *f);
+
 /* Return whether such a fault can meet what the program of @node does at the time @at. */
 bool gn_space_can_meet(const struct gn_space *s, uint32_t node, int64_t at);
 

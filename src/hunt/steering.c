@@ -7,31 +7,56 @@
 #include "hunt/kinds.h"
 #include "topo/hunt.h"
 
-enum { ATTEMPTS = 20, PLACES_MAX = 5, EPISODES_MAX = 4, CAUSES_MAX = 3, FOLLOW_UPS_MAX = 2, CALLS_MAX = 4 };
+enum { ATTEMPTS = 20, POSTPONEMENTS = 6 };
+enum { RARE = 10 }; /* a behavior is rare if at most one run in this many shows it */
+enum { PLACES_MAX = 2, EPISODES_MAX = 4, CAUSES_MAX = 3, FOLLOW_UPS_MAX = 2, CALLS_MAX = 4 };
 
 /* ---- choosing a moment ---- */
 
-/* A change of the files or an assertion marks a step of the program. A line may only repeat an error. */
-static uint32_t interest_of(const struct gn_space *s, const struct gn_known_behavior *b, bool needs_pattern)
+/* At the conclusion of a step, a node's files have changed, but its peers do not know that yet. */
+static bool is_conclusion(const struct gn_known_behavior *b)
 {
+	return b->family->count ? 3 * b->family->conclusions > b->family->count : b->example.concludes;
+}
+
+/* Return whether a trigger can expect @b after similar faults. Other behavior needs an exact replay. */
+static bool is_provokable(const struct gn_behaviors *all, const struct gn_known_behavior *b)
+{
+	return *b->example.pattern && b->runs + b->is_inherited > all->runs / RARE;
+}
+
+/* An assertion marks a step of the program, whereas a line may only repeat an error. crash_points.c covers
+ * the changes of files. */
+static uint64_t interest_of(const struct gn_behaviors *all, const struct gn_space *s,
+			    const struct gn_known_behavior *b, bool must_provoke)
+{
+	enum { CONCLUSION = 48 };
 	static const uint32_t by_source[GN_FEEDBACK_SOURCES] = {
-		[GN_FEEDBACK_OUTPUT] = 2,   [GN_FEEDBACK_STATES] = 2,	  [GN_FEEDBACK_FILES] = 4,
-		[GN_FEEDBACK_COVERAGE] = 1, [GN_FEEDBACK_ASSERTIONS] = 8,
+		[GN_FEEDBACK_OUTPUT] = 2,   [GN_FEEDBACK_STATES] = 4,	   [GN_FEEDBACK_FILES] = 1,
+		[GN_FEEDBACK_COVERAGE] = 1, [GN_FEEDBACK_ASSERTIONS] = 24,
 	};
 	const struct gn_sighting *e = &b->example;
 
 	if (b->kept_run == GN_NONE || !(s->topology->hunt->feedback >> e->source & 1) ||
-	    gn_is_common_counter(b) || (needs_pattern && !*e->pattern) ||
+	    gn_is_common_counter(b) || (must_provoke && !is_provokable(all, b)) ||
 	    !gn_space_can_meet(s, e->node, e->at))
 		return 0;
-	const uint32_t per_run = e->count / GN_MAX(b->runs, 1u);
+	const uint64_t runs = all->runs + UINT64_C(1);
+	uint64_t interest = is_conclusion(b) ? CONCLUSION : by_source[e->source];
 
-	if (e->source == GN_FEEDBACK_FILES && !(s->triggers & 1u << GN_ON_SYNC))
-		return 1 << 12; /* a fault without a trigger comes too late for most steps */
+	interest <<= b->family->was_attempted ? 15 : 16;
+	/* Random faults meet frequent behavior anyway. */
+	interest = interest * runs / (runs + b->family->count);
 	/* A long way to a behavior leaves little room to go on. */
-	return (by_source[e->source] << (b->was_attempted ? 15 : 16)) /
-	       (33 - (uint32_t)__builtin_clz(per_run | 1)) /
-	       (b->fewest_faults == UINT32_MAX ? 1 : GN_MAX(b->fewest_faults, 1u));
+	interest /= b->fewest_faults == UINT32_MAX ? 1 : GN_MAX(b->fewest_faults, 1u);
+	return 1 + interest / (1 + b->vain_waits);
+}
+
+void gn_steering_miss(struct gn_behaviors *b, const struct gn_drawn_fault *f)
+{
+	for (size_t i = 0; f->when.count && f->when.has_node && *f->when.pattern && i < b->n; i++)
+		b->all[i].vain_waits += b->all[i].example.node == f->when.node &&
+					!strcmp(b->all[i].example.pattern, f->when.pattern);
 }
 
 /* One step of weighted reservoir sampling. Return: whether the item replaces the chosen one. */
@@ -43,7 +68,7 @@ static bool takes_over(struct gn_rand *random, uint64_t weight, uint64_t *total)
 
 /* A moment with more behaviors has more places at which it can be interrupted. Its weight is limited, because
  * a step may also just be verbose. */
-static struct gn_known_behavior *choose(struct gn_behaviors *b, const struct gn_space *s, bool needs_pattern,
+static struct gn_known_behavior *choose(struct gn_behaviors *b, const struct gn_space *s, bool must_provoke,
 					struct gn_rand *random)
 {
 	GN_CLEANUP(gn_free_p) struct interest {
@@ -54,11 +79,11 @@ static struct gn_known_behavior *choose(struct gn_behaviors *b, const struct gn_
 	uint64_t total = 0;
 
 	for (size_t i = 0; i < b->n; i++) {
-		const uint32_t interest = interest_of(s, &b->all[i], needs_pattern);
+		const uint64_t interest = interest_of(b, s, &b->all[i], must_provoke);
 
 		if (!interest)
 			continue;
-		struct interest *of_moment = &interests[*b->all[i].moment];
+		struct interest *of_moment = &interests[b->all[i].family->moment];
 
 		of_moment->best = GN_MAX(of_moment->best, interest);
 		of_moment->sum += interest;
@@ -66,15 +91,15 @@ static struct gn_known_behavior *choose(struct gn_behaviors *b, const struct gn_
 	for (uint32_t m = 0; m < b->n_moments; m++) {
 		const uint64_t weight = GN_MIN(interests[m].sum, PLACES_MAX * interests[m].best);
 
-		if (takes_over(random, weight / (UINT64_C(4) + b->attempts[m]), &total))
+		if (takes_over(random, (weight << 16) / (UINT64_C(6) + b->attempts[m]), &total))
 			moment = m;
 	}
 	if (moment == GN_NONE)
 		return NULL;
 	total = 0;
 	for (size_t i = 0; i < b->n; i++)
-		if (*b->all[i].moment == moment &&
-		    takes_over(random, interest_of(s, &b->all[i], needs_pattern), &total))
+		if (b->all[i].family->moment == moment &&
+		    takes_over(random, interest_of(b, s, &b->all[i], must_provoke), &total))
 			chosen = &b->all[i];
 	return chosen;
 }
@@ -85,38 +110,39 @@ struct plan {
 	const struct gn_space *s;
 	struct gn_rand *random;
 	struct gn_faults *faults;
-	bool is_first_attempt; /* at the behavior, which therefore gets the likeliest fault: a crash of its
-				  node */
+	bool is_at_conclusion, is_provokable; /* the behavior of the present episode */
+	gn_time calm;			      /* when the faults so far will probably have ended */
 };
 
-static bool try_append(const struct plan *p, const struct gn_drawn_fault *f)
+/* Append @f, which will probably begin at the time @due. */
+static bool try_append(struct plan *p, const struct gn_drawn_fault *f, gn_time due)
 {
-	if (p->faults->n == GN_FAULTS_MAX)
+	if (!gn_space_try_append(p->s, p->faults, f))
 		return false;
-	p->faults->all[p->faults->n++] = *f;
-	if (gn_space_admits(p->s, p->faults))
-		return true;
-	p->faults->n--;
-	return false;
+	if (f->kind != GN_DRAWN_LOAD)
+		p->calm = GN_MAX(p->calm, due + f->duration);
+	return true;
 }
 
-/* The faults that interrupt a step of a program depend most on their moment. */
-static enum gn_drawn_kind draw_kind(const struct plan *p, bool is_at_file)
+/* The faults that interrupt a step of a program depend most on their moment. After a stall, the peers have
+ * timed out and retried, but the node still remembers the step. */
+static enum gn_drawn_kind draw_kind(const struct plan *p, bool prefers_stall)
 {
 	static const uint8_t weights[GN_DRAWN_KINDS] = {
-		[GN_DRAWN_KILL] = 24,	  [GN_DRAWN_LOSE_DATA] = 24, [GN_DRAWN_OPERATION] = 24,
-		[GN_DRAWN_CUT] = 16,	  [GN_DRAWN_PAUSE] = 10,     [GN_DRAWN_PARTITION] = 8,
-		[GN_DRAWN_SLOW_DISK] = 8, [GN_DRAWN_DELAY] = 6,	     [GN_DRAWN_ONE_WAY] = 4,
-		[GN_DRAWN_REORDER] = 4,	  [GN_DRAWN_LOAD] = 4,
+		[GN_DRAWN_KILL] = 20,	  [GN_DRAWN_LOSE_DATA] = 24, [GN_DRAWN_SLOW_DISK] = 18,
+		[GN_DRAWN_CUT] = 16,	  [GN_DRAWN_PAUSE] = 10,     [GN_DRAWN_OPERATION] = 12,
+		[GN_DRAWN_PARTITION] = 4, [GN_DRAWN_DELAY] = 8,	     [GN_DRAWN_ONE_WAY] = 4,
+		[GN_DRAWN_REORDER] = 4,	  [GN_DRAWN_LOAD] = 2,
 	};
 	enum gn_drawn_kind chosen = 0;
 	uint64_t total = 0;
 
 	for (enum gn_drawn_kind kind = 0; kind < GN_DRAWN_KINDS; kind++) {
-		const uint64_t weight =
-			(weights[kind] ?: 1u) * (is_at_file && kind == GN_DRAWN_LOSE_DATA ? 4u : 1u);
+		const bool is_preferred =
+			prefers_stall && (kind == GN_DRAWN_SLOW_DISK || kind == GN_DRAWN_PAUSE);
 
-		if (p->s->kinds >> kind & 1 && takes_over(p->random, weight, &total))
+		if (p->s->kinds >> kind & 1 &&
+		    takes_over(p->random, (weights[kind] ?: 1u) * (is_preferred ? 4 : 1), &total))
 			chosen = kind;
 	}
 	return chosen;
@@ -143,25 +169,24 @@ static struct gn_drawn_trigger draw_trigger(const struct plan *p, const struct g
 							      : (struct gn_drawn_trigger){ .count = 0 };
 }
 
-/* Append a fault that meets the behavior @e, which is expected in the period @due. Most faults hit the node
- * that shows the behavior. The others may hit the peer with which it is working. */
-static bool strike(const struct plan *p, const struct gn_sighting *e, struct gn_period due, bool is_exact)
+/* Append a fault that meets the behavior @e, which is expected at the time @due, or up to @lead earlier. Most
+ * faults hit the node that shows the behavior. The others may hit the peer with which it is working. */
+static bool strike(struct plan *p, const struct gn_sighting *e, gn_time due, gn_dur lead, bool is_exact)
 {
-	for (int i = 0; i < ATTEMPTS; i++) {
-		const bool must_crash = p->is_first_attempt && i < ATTEMPTS / 2;
-		const enum gn_drawn_kind kind = draw_kind(p, e->source == GN_FEEDBACK_FILES);
-		const uint32_t victim = !must_crash && gn_one_in(p->random, 3) ? GN_NONE : e->node;
-		struct gn_drawn_fault f = gn_space_draw_step(p->s, p->random, kind, victim);
+	const gn_dur wait = lead + p->s->role_wait + (is_exact ? 0 : gn_space_time_scale(p->s) / 2);
 
-		if (must_crash && !gn_verb_stops_processes(gn_kind_rows[kind].verb))
-			continue;
-		f.when = draw_trigger(p, e, is_exact && !must_crash);
-		f.at = GN_MAX(due.from / GN_MSEC * GN_MSEC, p->s->from);
+	for (int i = 0; i < ATTEMPTS; i++) {
+		const uint32_t victim = gn_one_in(p->random, 4) ? GN_NONE : e->node;
+		struct gn_drawn_fault f =
+			gn_space_draw_step(p->s, p->random, draw_kind(p, p->is_at_conclusion), victim);
+
+		f.when = draw_trigger(p, e, is_exact);
+		f.at = GN_MAX((due - GN_MIN(lead, due)) / GN_MSEC * GN_MSEC, p->s->from);
 		if (f.when.count)
-			f.when.within_ms = (uint32_t)((due.until - due.from) / GN_MSEC);
+			f.when.within_ms = (uint32_t)(wait / GN_MSEC);
 		else
 			f.at += GN_MSEC + gn_up_to(p->random, GN_SEC / 4 >> gn_rand_below(p->random, 8));
-		if (try_append(p, &f))
+		if (try_append(p, &f, due))
 			return true;
 	}
 	return false;
@@ -169,13 +194,12 @@ static bool strike(const struct plan *p, const struct gn_sighting *e, struct gn_
 
 /* The program often repeats the interrupted step. Damage may also stay hidden until a restart or an election.
  */
-static void follow_up(const struct plan *p, const struct gn_sighting *e)
+static void follow_up(struct plan *p, const struct gn_sighting *e)
 {
 	const struct gn_drawn_fault *last = &p->faults->all[p->faults->n - 1];
-	const gn_time end = last->at + last->duration;
 
-	if (*e->pattern && gn_one_in(p->random, 4)) {
-		strike(p, e, (struct gn_period){ end, end + p->s->role_wait }, false);
+	if (p->is_provokable && gn_one_in(p->random, 4)) {
+		strike(p, e, last->at + last->duration, 0, false);
 		return;
 	}
 	const uint32_t victims[] = { GN_TARGET_LEADER, e->node, GN_NONE };
@@ -185,96 +209,129 @@ static void follow_up(const struct plan *p, const struct gn_sighting *e)
 		struct gn_drawn_fault f = gn_space_draw_step(p->s, p->random, draw_kind(p, false), victim);
 
 		f.at = gn_draw_next_start(p->random, last, gn_space_time_scale(p->s), true);
-		if (f.kind == GN_DRAWN_LOSE_DATA &&
-		    p->s->triggers & 1u << GN_ON_SYNC) /* there is data to lose */
-			f.when = (struct gn_drawn_trigger){
-				GN_ON_SYNC, 1, .within_ms = (uint32_t)(p->s->role_wait / 2 / GN_MSEC)
-			};
-		if (try_append(p, &f))
+		if (try_append(p, &f, f.at))
 			return;
 	}
 }
 
+/* Perhaps begin one of the user's operations shortly before the time @due, or before the faults so far end,
+ * so that the behavior meets it half done. Return: whether there is one. */
+static bool overlay_operation(struct plan *p, gn_time due)
+{
+	const uint32_t victims[] = { GN_TARGET_FOLLOWER, GN_TARGET_FOLLOWER, GN_TARGET_LEADER, GN_NONE };
+	const gn_dur scale = gn_space_time_scale(p->s);
+	const gn_time latest = p->calm + scale > due ? GN_MIN(due, p->calm) : due;
+
+	if (!(p->s->kinds & 1u << GN_DRAWN_OPERATION) || !p->is_provokable || gn_one_in(p->random, 3))
+		return false;
+	for (int i = 0; i < ATTEMPTS; i++) {
+		const uint32_t victim = victims[gn_rand_below(p->random, GN_ARRAY_LEN(victims))];
+		struct gn_drawn_fault f = gn_space_draw_step(p->s, p->random, GN_DRAWN_OPERATION, victim);
+		const gn_dur lead = scale / 8 + gn_up_to(p->random, scale / 4);
+
+		f.at = (latest - GN_MIN(lead, latest)) / GN_MSEC * GN_MSEC;
+		if (try_append(p, &f, f.at))
+			return true;
+	}
+	return false;
+}
+
+/* Repeat the fault @f at the time @start. It need not last long beyond the behavior that is expected at @due.
+ */
+static bool repeat_cause(struct plan *p, struct gn_drawn_fault f, gn_time start, gn_time due)
+{
+	const gn_dur needed = (due - start) / GN_MSEC * GN_MSEC + p->s->shortest;
+	const gn_dur spare = gn_up_to(p->random, gn_space_time_scale(p->s));
+
+	f.at = start;
+	f.duration = GN_MIN(f.duration, needed + spare);
+	return try_append(p, &f, start);
+}
+
 /* Repeat the faults @kept up to the behavior @e, and interrupt it. */
-static bool replay(const struct plan *p, const struct gn_faults *kept, const struct gn_sighting *e,
-		   bool is_exact)
+static bool replay(struct plan *p, const struct gn_faults *kept, const struct gn_sighting *e, bool is_exact)
 {
 	const gn_time at = (gn_time)e->at;
-	const gn_dur wait = p->s->role_wait;
-	const gn_dur lead = e->source == GN_FEEDBACK_COVERAGE
-				    ? gn_up_to(p->random, GN_SEC) /* it is read late */
-			    : is_exact || !*e->pattern ? 0
-						       : wait / 2;
 
 	for (const struct gn_drawn_fault *f = kept->all; f < kept->all + kept->n; f++)
 		if (f->at <= at)
-			try_append(p, f);
-	return strike(p, e, (struct gn_period){ at - GN_MIN(lead, at), at + wait / 2 }, is_exact);
+			repeat_cause(p, *f, f->at, at);
+	is_exact &= !overlay_operation(p, at);
+	const gn_dur lead = e->source == GN_FEEDBACK_COVERAGE
+				    ? gn_up_to(p->random, GN_SEC) /* it is read late */
+			    : !*e->pattern ? 0
+			    : is_exact	   ? GN_MSEC
+					   : p->s->role_wait / 2;
+
+	return strike(p, e, at, lead, is_exact);
 }
 
 /* After the faults so far, repeat those of @kept that closely precede the behavior @e, and interrupt it. */
-static bool provoke(const struct plan *p, const struct gn_faults *kept, const struct gn_sighting *e)
+static bool provoke(struct plan *p, const struct gn_faults *kept, const struct gn_sighting *e)
 {
-	const gn_dur scale = gn_space_time_scale(p->s), wait = p->s->role_wait;
+	const gn_dur scale = gn_space_time_scale(p->s);
 	const gn_time at = (gn_time)e->at;
-	gn_time origin = at, start = p->s->steady;
+	const gn_time start = (p->calm + scale / 8) / GN_MSEC * GN_MSEC + gn_up_to(p->random, scale / 4);
+	gn_time origin = at;
 	uint32_t first, end = 0;
 
-	for (const struct gn_drawn_fault *f = p->faults->all; f < p->faults->all + p->faults->n; f++)
-		if (f->kind != GN_DRAWN_LOAD)
-			start = GN_MAX(start, gn_fault_end(p->s, f));
-	start += gn_up_to(p->random, scale / 4);
 	while (end < kept->n && kept->all[end].at <= at)
 		end++;
 	for (first = end; first && end - first < CAUSES_MAX &&
 			  gn_fault_end(p->s, &kept->all[first - 1]) + scale / 2 > origin;)
 		origin = kept->all[--first].at;
-	if (first == end) /* the behavior recurs by itself */
-		return strike(p, e, (struct gn_period){ start, start + GN_MIN(at + wait / 2, 2 * wait) },
-			      false);
-	if (first && kept->all[first].when.count) /* its own cause is missing */
+	if (first && first < end && kept->all[first].when.count) /* its own cause is missing */
 		return false;
-	for (uint32_t i = first; i < end; i++) {
-		struct gn_drawn_fault f = kept->all[i];
-
-		f.at = start + (f.at - origin);
-		if (!try_append(p, &f))
-			return false;
-	}
 	const gn_time due = start + (at - origin);
 
-	return strike(p, e, (struct gn_period){ due - GN_MIN(wait / 4, at - origin), due + wait / 2 }, false);
+	for (uint32_t i = first; i < end; i++)
+		if (!repeat_cause(p, kept->all[i], start + (kept->all[i].at - origin), due))
+			return false;
+	overlay_operation(p, due);
+	return strike(p, e, due, GN_MIN(p->s->role_wait / 2, at - origin), false);
+}
+
+/* Append an episode at the behavior @aim. Only the first one of a run can replay the past. A later one is
+ * postponed while it conflicts with faults that may still be waiting for their triggers. */
+static bool add_episode(struct plan *p, const struct gn_behaviors *b, const struct gn_known_behavior *aim,
+			uint64_t *seed)
+{
+	const struct gn_kept_run *kept = &b->kept[aim->kept_run];
+	const bool is_exact = p->s->environment.is_repeatable && aim->kept_run >= b->n_inherited_runs;
+	const uint32_t before = p->faults->n;
+	const gn_time calm = p->calm;
+
+	p->is_at_conclusion = is_conclusion(aim);
+	p->is_provokable = is_provokable(b, aim);
+	if (!before && replay(p, &kept->faults, &aim->example, is_exact)) {
+		*seed = p->s->fixed_seed ? *seed : kept->seed;
+		return true;
+	}
+	for (uint32_t i = 0; i < POSTPONEMENTS; i++) {
+		p->faults->n = before;
+		p->calm = calm + i * p->s->role_wait / 2;
+		if (provoke(p, &kept->faults, &aim->example))
+			return true;
+	}
+	p->faults->n = before;
+	p->calm = calm;
+	return false;
 }
 
 bool gn_behaviors_steer(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
 			struct gn_kept_run *ret)
 {
-	struct plan p = { s, random, &ret->faults, false };
+	struct plan p = { s, random, &ret->faults, .calm = s->steady };
 
 	ret->faults.n = 0;
 	for (size_t episode = 0; episode < GN_MIN(b->n_kept / 2 + 1, (size_t)EPISODES_MAX); episode++) {
-		const uint32_t before = ret->faults.n;
-		struct gn_known_behavior *aim = choose(b, s, before, random);
+		struct gn_known_behavior *aim = choose(b, s, ret->faults.n, random);
 
-		if (!aim)
-			break;
-		const struct gn_kept_run *kept = &b->kept[aim->kept_run];
-		const bool is_exact = s->environment.is_repeatable && aim->kept_run >= b->n_inherited_runs;
-
-		p.is_first_attempt = !aim->was_attempted;
-		if (!before && replay(&p, &kept->faults, &aim->example, is_exact)) {
-			ret->seed = s->fixed_seed ? ret->seed : kept->seed;
-		} else {
-			ret->faults.n = before;
-			if (!provoke(&p, &kept->faults, &aim->example)) {
-				ret->faults.n = before;
-				continue;
-			}
-		}
-		b->attempts[*aim->moment]++;
-		aim->was_attempted = true;
-		p.is_first_attempt = false;
-		for (uint64_t n = gn_rand_below(random, FOLLOW_UPS_MAX + 1); n; n--)
+		if (!aim || !add_episode(&p, b, aim, &ret->seed))
+			continue;
+		b->attempts[aim->family->moment]++;
+		aim->family->was_attempted = true;
+		for (int n = 0; n < FOLLOW_UPS_MAX && gn_one_in(random, 2); n++)
 			follow_up(&p, &aim->example);
 	}
 	gn_faults_sort(&ret->faults);

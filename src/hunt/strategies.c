@@ -30,13 +30,20 @@ static bool vary_openings(struct gn_behaviors *b GN_UNUSED, const struct gn_spac
 
 /* The strategies take turns. */
 static const struct strategy turns[] = {
-	{ gn_behaviors_steer, true }, { vary_openings, false },	 { gn_behaviors_steer, true },
-	{ gn_behaviors_steer, true }, { draw_at_random, false },
+	{ gn_crash_points_draw, true }, { gn_behaviors_steer, true }, { gn_behaviors_steer, true },
+	{ gn_crash_points_draw, true }, { gn_behaviors_steer, true }, { vary_openings, false },
+	{ gn_behaviors_steer, true },	{ draw_at_random, false },
 };
+
+/* The opening scenarios have the numbers from 1 on. */
+static const struct strategy *turn_of(const struct gn_space *s, uint64_t number)
+{
+	return &turns[(number - s->n_openings - 1) % GN_ARRAY_LEN(turns)];
+}
 
 bool gn_strategy_uses_feedback(const struct gn_space *s, uint32_t number)
 {
-	return s->topology->hunt->feedback && turns[number % GN_ARRAY_LEN(turns)].uses_feedback;
+	return s->topology->hunt->feedback && turn_of(s, number)->uses_feedback;
 }
 
 bool gn_strategy_draw(const struct gn_space *s, struct gn_behaviors *behaviors, uint32_t number,
@@ -47,7 +54,7 @@ bool gn_strategy_draw(const struct gn_space *s, struct gn_behaviors *behaviors, 
 	gn_rand_init(&random, s->topology->seed, GN_RAND_HUNT, number);
 	ret->seed = gn_space_seed(s, number);
 	for (uint64_t turn = number;; turn++) {
-		const struct strategy *next = &turns[turn % GN_ARRAY_LEN(turns)];
+		const struct strategy *next = turn_of(s, turn);
 
 		if ((behaviors || !next->uses_feedback) && next->draw(behaviors, s, &random, ret))
 			return next->uses_feedback;

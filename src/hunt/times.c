@@ -291,6 +291,17 @@ bool gn_space_admits(const struct gn_space *s, const struct gn_faults *f)
 	return gn_space_contains(&wider, f);
 }
 
+bool gn_space_try_append(const struct gn_space *s, struct gn_faults *faults, const struct gn_drawn_fault *f)
+{
+	if (faults->n == GN_FAULTS_MAX)
+		return false;
+	faults->all[faults->n++] = *f;
+	if (gn_space_admits(s, faults))
+		return true;
+	faults->n--;
+	return false;
+}
+
 bool gn_space_can_meet(const struct gn_space *s, uint32_t node, int64_t at)
 {
 	return node < s->topology->n_nodes && s->traits[node] & GN_TRAIT_TARGET && at > (int64_t)s->from &&

@@ -76,24 +76,27 @@ static bool lacks_failover(const struct gn_space *s, const struct gn_hunt_result
 	return false;
 }
 
-/* An operation may suit only one role, so one of its scenarios is enough. */
+/* An operation may suit only one role, so it has not failed while one of its scenarios is missing. */
 static bool has_failing_operation(const struct gn_space *s, const struct gn_hunt_result *r,
 				  struct gn_err *ret)
 {
-	uint64_t given_up = 0, others = 0;
+	const bool is_refused = r->coverage.refused_kinds & 1u << GN_DRAWN_OPERATION;
+	uint64_t failing = r->coverage.tried_operations & ~r->coverage.working_operations;
 
 	for (uint32_t i = 0; i < s->n_openings; i++) {
 		const struct gn_drawn_fault *f = s->openings[i].faults.all;
-		uint64_t *mask = gn_opening_status_of(s, r, i) == GN_OPENING_FUTILE ? &given_up : &others;
 
-		*mask |= (uint64_t)(f->kind == GN_DRAWN_OPERATION) << f->operation;
+		if (f->kind == GN_DRAWN_OPERATION && gn_opening_status_of(s, r, i) == GN_OPENING_MISSING)
+			failing &= ~(UINT64_C(1) << f->operation);
 	}
-	given_up &= ~others;
-	if (given_up)
+	if (is_refused)
 		gn_fail(ret, 0,
-			"the operation %s did not work even without other faults; schedule it in one run, whose table \"output\" has its messages",
-			s->topology->operations[__builtin_ctzll(given_up)].name);
-	return given_up;
+			"the hunt stopped drawing operations, because one could not be executed; correct its command");
+	else if (failing)
+		gn_fail(ret, 0,
+			"the operation %s did not work in any run; schedule it in one run, whose table \"output\" has its messages",
+			s->topology->operations[__builtin_ctzll(failing)].name);
+	return is_refused || failing;
 }
 
 /* Print each thing that a larger budget would have done, with a semicolon. Return: the time that this needs.

@@ -48,6 +48,8 @@ same "the same search without feedback misses it" "$? $(summary blind behavior.s
 has "random words do not stay new" "$(<blind.log)" '^no new behavior appeared after run [1-3] of 12'
 has "an assertion that never held is listed" "$(grep -A1 '^assertions that' blind.log)" '^  the log is empty$'
 has "the report has the file operations" "$(<blind/report.md)" '^ +12 +1  db: delete /var/lib/new$'
+has "a line after a change of files concludes a step" "$(<steered/corpus.json)" '"compacting the log up to"[0-9,]*true'
+has "unless more lines follow" "$(<blind/corpus.json)" '"compacting the log up to"[0-9,]*false'
 hunt sloppy compactor.yaml --runs 2 --set nodes.db.environment.SLOPPY=1
 has "an unreadable assertion is no pass" "$? $(summary sloppy inconclusive)" '^1 an assertion could not be read'
 
@@ -68,6 +70,24 @@ has "what does not fit is left out" "$(<renamed.log)" 'do not fit this topology'
 truncate -s 100 killed/corpus.json
 hunt damaged compactor.yaml --inherit killed
 has "a damaged corpus is refused" "$? $(tail -1 damaged.log)" '^2 .*corpus.json is damaged'
+
+# The program writes its index in place, silently and only once among many other writes.
+cat >indexer.pl <<'EOF'
+chdir '/var/lib';
+die "the index is empty\n" if -z 'index';
+open my $log, '>>', 'log';
+for (my $i = 1; ; $i++) {
+	select undef, undef, undef, 0.01;
+	syswrite $log, "$i\n";
+	next if $i % 60;
+	open my $index, '>', 'index';
+	syswrite $index, $i;
+}
+EOF
+echo '{duration: 6s, network: {}, nodes: [{name: db, command: exec perl indexer.pl}],
+	hunt: {kinds: [kill], triggers: [write]}}' >indexer.yaml
+hunt indexer indexer.yaml --runs 12
+has "a crash point in a rare file is found" "$? $(<indexer/crash.yaml)" 'when: \{write: "/var/lib/index", node: db,'
 
 # The server fails once its history is longer than that of a run at the file's rate.
 cat >aging.yaml <<'EOF'
@@ -96,8 +116,15 @@ EOF
 hunt drain drain.yaml --runs 40
 same "an operation is combined with a fault" "$(summary drain 'findings[0].file') $(summary drain 'findings[0].faults')" \
 	'undo.yaml 2'
+hunt timeout drain.yaml --runs 40 --set 'operations.0.run=mkdir /var/lib/drained; false'
+has "a finding keeps a failed operation that it needs" "$(<timeout/undo.yaml)" 'operation: drain, .*may_fail: true'
+check "and the corrected program passes its retest" gn retest timeout/undo --set 'nodes.db.command=exec sleep 999' -q
 hunt useless drain.yaml --runs 4 --set operations.0.run=false --set hunt.kinds=operation
 has "one that never works is no pass" "$? $(summary useless inconclusive)" '^1 the operation drain did not work'
+hunt unopened drain.yaml --runs 4 --set operations.0.run=false --set hunt.kinds=operation --set hunt.openings=false
+has "not even without the opening scenarios" "$? $(summary unopened inconclusive)" '^1 the operation drain did not work'
+hunt typo drain.yaml --runs 12 --set operations.0.run=mkdri --set hunt.openings=false
+has "nor is one that cannot be executed" "$? $(summary typo inconclusive)" '^1 the hunt stopped drawing operations'
 
 # The program fails if 10 ms pass between two of its system calls.
 echo '{duration: 3s, network: {}, nodes: [{name: n, count: 2, command: [perl, "-MTime::HiRes=time,sleep", -e,

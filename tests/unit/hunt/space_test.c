@@ -5,10 +5,12 @@
 
 #include <glob.h>
 
-#include "hunt/strategies.h"
 #include "hunt/shrink.h"
+#include "hunt/strategies.h"
+#include "store/tree.h"
 #include "topo/hunt.h"
 #include "topo/load/warnings.h"
+#include "util/log.h"
 
 #define KIND(name) (1u << GN_DRAWN_##name)
 #define IDEAL5	   "duration: 30s\nnodes: [{name: n, count: 5}]\n"
@@ -114,31 +116,35 @@ static void assert_loads(const struct fixture *f, const struct gn_faults *faults
 	assert_true(f->live || !gn_topology_check_sim(t, NULL));
 }
 
-/* Each run shows a random behavior, by which the later ones are steered. */
-static void assert_strategies_load(struct fixture *f, int n)
+static void observe(const struct fixture *f, struct gn_behaviors *b, const struct gn_kept_run *run,
+		    struct gn_sighting s)
 {
-	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	json_auto_t *json = json_pack("{s[[io]]}", "sightings", 0, gn_sighting_to_json(&s));
+
+	gn_behaviors_add(b, f->s, json, b->runs + 1, run);
+}
+
+/* Each run shows a random behavior, by which the later ones are steered. */
+static void assert_strategies_load(struct fixture *f, struct gn_behaviors *b, int n)
+{
 	struct gn_kept_run run;
 
 	for (uint32_t i = 1; i <= (uint32_t)n; i++) {
-		GN_CLEANUP(gn_free_p) char *text = gn_format("step %u", i);
-		const struct gn_sighting s = { i % 2 ? GN_FEEDBACK_OUTPUT : GN_FEEDBACK_FILES,
-					       "n",
-					       text,
-					       i % 2 ? "no" : "/var/*.log",
-					       1,
-					       f->s->targets[i % f->s->n_targets],
-					       (int64_t)gn_rand_below(&f->random, f->s->duration) };
-		json_auto_t *json = json_pack("{s[[io]]}", "sightings", 0, gn_sighting_to_json(&s));
+		GN_CLEANUP(gn_free_p) char *text = gn_format(i % 2 ? "step %u" : "create /var/%u.log", i);
 
-		gn_strategy_draw(f->s, &b, i, &run);
+		gn_strategy_draw(f->s, b, i, &run);
 		assert_loads(f, &run.faults);
-		gn_behaviors_add(&b, f->s, json, i, &run);
+		observe(f, b, &run,
+			(struct gn_sighting){ i % 2 ? GN_FEEDBACK_OUTPUT : GN_FEEDBACK_FILES, "n", text,
+					      i % 2 ? "no" : "/var/*.log", 1,
+					      f->s->targets[i % f->s->n_targets],
+					      .at = (int64_t)gn_rand_below(&f->random, f->s->duration) });
 	}
 }
 
 static void assert_draws_load(struct fixture *f, int n)
 {
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
 	struct gn_faults faults;
 
 	n = getenv("GN_DRAWS") ? atoi(getenv("GN_DRAWS")) : n;
@@ -154,7 +160,7 @@ static void assert_draws_load(struct fixture *f, int n)
 		assert_loads(f, &faults);
 	}
 	if (gn_has_programs(f->t))
-		assert_strategies_load(f, n);
+		assert_strategies_load(f, &b, n);
 }
 
 static void draws_load_in_examples(void **state)
@@ -643,6 +649,95 @@ static void a_flaky_schedule_gets_a_role_and_a_shorter_run(void **state GN_UNUSE
 	assert_int_equal(c.cut, 14 * GN_SEC);
 }
 
+static void few_runs_cover_all_crash_points(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES(""));
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	const char *const operations[] = { "create /a", "create /b-*", "rename /c", "create /d",
+					   "delete /e" };
+	uint32_t files[GN_TRIGGER_KINDS] = { 0 };
+	struct gn_kept_run run;
+
+	assert_false(gn_crash_points_draw(&b, f.s, &f.random, &run));
+	for (size_t i = 0; i < GN_ARRAY_LEN(operations); i++)
+		observe(&f, &b, NULL,
+			(struct gn_sighting){ GN_FEEDBACK_FILES, "r", operations[i], "", .count = 1 });
+	for (int i = 0; i < 2; i++) {
+		assert_true(gn_crash_points_draw(&b, f.s, &f.random, &run));
+		assert_loads(&f, &run.faults);
+		for (const struct gn_drawn_fault *a = run.faults.all; a < run.faults.all + run.faults.n; a++)
+			files[a->when.kind] |= *a->when.pattern ? 1u << (a->when.pattern[1] - 'a') : 0;
+	}
+	assert_int_equal(files[GN_ON_WRITE], 0xf);
+	assert_int_equal(files[GN_ON_SYNC], 0xf);
+}
+
+/* A line that is rare in one role is no rare moment, because a trigger fires in any role. */
+static void steering_prefers_the_conclusion_of_a_rare_step(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES("max_faults: 1"));
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	const struct gn_sighting lines[] = {
+		{ GN_FEEDBACK_OUTPUT, "follower", "installed", "installed", 1, 0, GN_SEC, true },
+		{ GN_FEEDBACK_OUTPUT, "follower", "timed out", "timed out", 1, 0, GN_SEC, false },
+		{ GN_FEEDBACK_OUTPUT, "follower", "compacted", "compacted", 500, 0, GN_SEC, true },
+		{ GN_FEEDBACK_OUTPUT, "candidate", "compacted", "compacted", 1, 0, GN_SEC, true },
+	};
+	struct gn_kept_run run = { 0 };
+	int hits = 0;
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(lines); i++)
+		observe(&f, &b, &run, lines[i]);
+	for (int i = 0; i < 100; i++) {
+		assert_true(gn_behaviors_steer(&b, f.s, &f.random, &run));
+		hits += !strcmp(run.faults.all->when.pattern, "installed");
+	}
+	assert_in_range(hits, 65, 95);
+}
+
+/* Replace some of the numbers and strings in @json. */
+static void damage(json_t *json, struct gn_rand *random)
+{
+	static const json_int_t numbers[] = { -1, 0, 1, 7, INT32_MAX, INT64_MAX, INT64_MIN };
+	static const char *const strings[] = { "",	"client", "@leader", "load",
+					       "state", "sync",	  "/*",	     "}\n- {run: x" };
+	const char *key;
+	json_t *member;
+
+	json_object_foreach (json, key, member) {
+		if (strcmp(key, "format"))
+			damage(member, random);
+	}
+	for (size_t i = 0; i < json_array_size(json); i++)
+		damage(json_array_get(json, i), random);
+	if (gn_rand_below(random, 20))
+		return;
+	json_integer_set(json, numbers[gn_rand_below(random, GN_ARRAY_LEN(numbers))]);
+	json_string_set(json, strings[gn_rand_below(random, GN_ARRAY_LEN(strings))]);
+}
+
+static void a_damaged_corpus_leads_to_valid_runs(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES(""));
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors first = { .n = 0 };
+	char dir[] = "/tmp/corpus-XXXXXX";
+	json_auto_t *corpus = NULL;
+
+	assert_strategies_load(&f, &first, 12);
+	assert_int_equal(gn_corpus_save(&first, f.t, mkdtemp(dir), NULL), 0);
+	assert_int_equal(gn_corpus_read(dir, &corpus, NULL), 0);
+	gn_log_set_level(GN_LOG_ERROR);
+	for (int i = atoi(getenv("GN_DRAWS") ?: "200"); i > 0; i--) {
+		GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+		json_auto_t *copy = json_deep_copy(corpus);
+
+		damage(copy, &f.random);
+		assert_int_equal(gn_corpus_inherit(&b, f.t, dir, copy, NULL), 0);
+		assert_strategies_load(&f, &b, 8);
+	}
+	gn_tree_remove(dir);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -662,6 +757,9 @@ int main(void)
 		cmocka_unit_test(an_opening_cuts_the_power_when_a_write_is_acknowledged),
 		cmocka_unit_test(a_live_hunt_draws_the_kinds_evenly),
 		cmocka_unit_test(a_flaky_schedule_gets_a_role_and_a_shorter_run),
+		cmocka_unit_test(few_runs_cover_all_crash_points),
+		cmocka_unit_test(steering_prefers_the_conclusion_of_a_rare_step),
+		cmocka_unit_test(a_damaged_corpus_leads_to_valid_runs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: MIT */
+/* Crashes the programs at the writes and syncs of each kind of file that they have created or renamed. A run
+ * waits for many such crash points at once, so it needs no knowledge of when a program reaches them. */
+#include <string.h>
+
+#include "hunt/behavior.h"
+#include "hunt/kinds.h"
+#include "topo/hunt.h"
+
+enum { POINTS_MAX = 256, ATTEMPTS = 100, CALLS_MAX = 4 };
+/* A crash point that a run has not reached counts as this many further attempts. */
+enum { MISS_PENALTY = 2 };
+/* Once each point has had this many attempts, half of the turns go to other strategies. */
+enum { THOROUGH = 2 };
+
+static struct gn_crash_point *find(const struct gn_behaviors *b, const struct gn_space *s, uint32_t node,
+				   const struct gn_drawn_trigger *when)
+{
+	for (size_t i = 0; i < b->n_points; i++) {
+		struct gn_crash_point *p = &b->points[i];
+
+		if (node < s->topology->n_nodes && p->group == gn_group_of(s->topology, node) &&
+		    p->when.kind == when->kind && !strcmp(p->when.pattern, when->pattern))
+			return p;
+	}
+	return NULL;
+}
+
+static void add(struct gn_behaviors *b, const struct gn_space *s, uint32_t node, enum gn_trigger_kind call,
+		const char *pattern)
+{
+	struct gn_crash_point p = { gn_group_of(s->topology, node), .when = { call, .count = 1 } };
+
+	if (!(s->triggers & 1u << call) || !gn_is_drawn_pattern(pattern) || b->n_points == POINTS_MAX)
+		return;
+	strcpy(p.when.pattern, pattern);
+	if (!find(b, s, node, &p.when))
+		*GN_APPEND(b->points, b->n_points, b->cap_points) = p;
+}
+
+/* The empty pattern also matches directories, and the files that exist from the start. */
+static void list_points(struct gn_behaviors *b, const struct gn_space *s)
+{
+	for (size_t i = 0; i < b->n; i++) {
+		const struct gn_sighting *e = &b->all[i].example;
+		const char *path = strchr(e->text, '/');
+
+		if (e->source != GN_FEEDBACK_FILES || !path || !strncmp(e->text, "delete ", 7) ||
+		    e->node >= s->topology->n_nodes || !(s->traits[e->node] & GN_TRAIT_TARGET))
+			continue;
+		add(b, s, e->node, GN_ON_SYNC, "");
+		add(b, s, e->node, GN_ON_SYNC, path);
+		add(b, s, e->node, GN_ON_WRITE, path);
+	}
+}
+
+static struct gn_crash_point *least_attempted(const struct gn_behaviors *b, struct gn_rand *random)
+{
+	struct gn_crash_point *least = b->points;
+	uint32_t ties = 0;
+
+	for (struct gn_crash_point *p = b->points; p < b->points + b->n_points; p++) {
+		ties = p->attempts < least->attempts ? 0 : ties;
+		if (p->attempts <= least->attempts && gn_one_in(random, ++ties))
+			least = p;
+	}
+	return least;
+}
+
+/* A program has the most unsynced data when it begins a sync. Its peers hide a loss unless they crash too. */
+static struct gn_drawn_fault draw_crash(const struct gn_space *s, struct gn_rand *random,
+					const struct gn_crash_point *p, uint32_t member)
+{
+	const bool loses_data =
+		s->kinds & 1u << GN_DRAWN_LOSE_DATA && (p->when.kind == GN_ON_SYNC || gn_one_in(random, 2));
+	const gn_dur scale = gn_space_time_scale(s);
+	struct gn_drawn_fault f = { loses_data ? GN_DRAWN_LOSE_DATA : GN_DRAWN_KILL, .when = p->when };
+	const bool hits_all = gn_one_in(random, 8), falls_behind = !hits_all && gn_one_in(random, 8);
+
+	for (uint32_t i = 0; i < (hits_all ? p->group->count : 1); i++)
+		gn_targets_add(&f.targets, p->group->first + (member + i) % p->group->count);
+	f.severity = loses_data && !gn_one_in(random, 5) ? 1u + gn_one_in(random, 2) : 0;
+	f.duration = GN_MIN(s->shortest + gn_up_to(random, falls_behind ? scale : scale / 16), s->longest);
+	if (p->attempts && gn_one_in(random, 3))
+		f.when.count += (uint32_t)gn_rand_below(random, CALLS_MAX);
+	return f;
+}
+
+/* Damage often shows only in a later recovery of the same node, so most crashes of a run hit one. A higher
+ * load brings more compactions. */
+bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
+			  struct gn_kept_run *ret)
+{
+	const uint32_t most = s->topology->hunt->max_faults,
+		       member = (uint32_t)gn_rand_below(random, 1 << 20);
+	const gn_dur window = (s->until - s->steady) / GN_MSEC * GN_MSEC;
+	uint32_t crashes = 0;
+
+	if (s->topology->hunt->feedback & 1u << GN_FEEDBACK_FILES)
+		list_points(b, s);
+	if (!b->n_points || (least_attempted(b, random)->attempts >= THOROUGH && gn_one_in(random, 2)))
+		return false;
+	ret->faults.n = 0;
+	if (most > 1 && gn_one_in(random, 2))
+		gn_space_try_append(s, &ret->faults,
+				    &(struct gn_drawn_fault){ GN_DRAWN_LOAD, s->steady,
+							      window / 2 / GN_MSEC * GN_MSEC,
+							      .severity = 1 });
+	for (int i = 0; i < ATTEMPTS && ret->faults.n < most; i++) {
+		/* Only some power losses tear a record, so the first point, any sync, has a fixed share. */
+		struct gn_crash_point *p = gn_one_in(random, 4) ? b->points : least_attempted(b, random);
+		struct gn_drawn_fault f =
+			draw_crash(s, random, p, member + (gn_one_in(random, 4) ? (uint32_t)i : 0));
+
+		f.at = s->steady + gn_up_to(random, window / 3 * 2);
+		f.when.within_ms = (uint32_t)((s->until - GN_MIN(f.at + f.duration, s->until)) / GN_MSEC);
+		p->attempts++;
+		crashes += gn_space_try_append(s, &ret->faults, &f);
+	}
+	gn_faults_sort(&ret->faults);
+	return crashes;
+}
+
+void gn_crash_points_miss(struct gn_behaviors *b, const struct gn_space *s, const struct gn_drawn_fault *f)
+{
+	struct gn_crash_point *p = f->when.count == 1 && *f->when.pattern && !f->when.has_node
+					   ? find(b, s, f->targets.all[0], &f->when)
+					   : NULL;
+
+	if (p)
+		p->attempts += MISS_PENALTY;
+}
