@@ -700,7 +700,7 @@ static void damage(json_t *json, struct gn_rand *random)
 {
 	static const json_int_t numbers[] = { -1, 0, 1, 7, INT32_MAX, INT64_MAX, INT64_MIN };
 	static const char *const strings[] = { "",	"client", "@leader", "load",
-					       "state", "sync",	  "/*",	     "}\n- {run: x" };
+					       "state", "sync",	  "/*",	     "(\n- {run: x" };
 	const char *key;
 	json_t *member;
 
