@@ -130,10 +130,16 @@ interop-node:
 # The software of topo/gallery. Each program gets a module of its own, which requires exactly the versions
 # $(1); Go derives the versions of all other modules from those.
 GALLERY := $(addprefix build/gallery/,etcd-3.5.4 etcd-3.5.13 raft-1.7.3 memberlist-0.5.1 nats-2.10.22 \
-	nats-2.10.23 wal-0.4.0 patched-wal-0.4.0)
+	nats-2.10.23 wal-0.4.0 patched-wal-0.4.0 seaweed-1.2.4 patched-seaweed-1.2.4 badger-4.9.6 \
+	patched-badger-4.9.6)
 go_build = rm -rf $@.mod && mkdir -p $@.mod && $(if $<,cp $< $@.mod &&) cd $@.mod && \
 	go mod init gallery 2>/dev/null && go mod edit $(1:%=-require=%) && \
 	CGO_ENABLED=0 nice go build -mod=mod -buildvcs=false -ldflags=-s -o ../$(@F) $(2)
+# Builds the program $< again, with the rule's patch applied to a copy of the module $(1).
+go_build_patched = rm -rf $@.mod && cp -r $<.mod $@.mod && cd $@.mod && \
+	cp -r --no-preserve=mode "$$(go list -m -f '{{.Dir}}' $(1))" library && \
+	patch -s -p1 -d library <../../../$(filter %.patch,$^) && go mod edit -replace=$(1)=./library && \
+	CGO_ENABLED=0 nice go build -mod=mod -buildvcs=false -ldflags=-s -o ../$(@F)
 build/gallery/etcd-%: topo/gallery/etcd.go
 	$(call say,GO,$@)
 	$(Q)$(call go_build,go.etcd.io/etcd/server/v3@v$*)
@@ -145,11 +151,19 @@ build/gallery/wal-%: topo/gallery/wal.go
 	$(Q)$(call go_build,github.com/hashicorp/raft-wal@v$* github.com/hashicorp/raft@v1.7.3)
 build/gallery/patched-wal-%: build/gallery/wal-% topo/gallery/wal.patch
 	$(call say,GO,$@)
-	$(Q)rm -rf $@.mod && cp -r $<.mod $@.mod && cd $@.mod && \
-		cp -r --no-preserve=mode "$$(go list -m -f '{{.Dir}}' github.com/hashicorp/raft-wal)" library && \
-		patch -s -p1 -d library <../../../topo/gallery/wal.patch && \
-		go mod edit -replace=github.com/hashicorp/raft-wal=./library && \
-		CGO_ENABLED=0 nice go build -mod=mod -buildvcs=false -ldflags=-s -o ../$(@F)
+	$(Q)$(call go_build_patched,github.com/hashicorp/raft-wal)
+build/gallery/seaweed-%: topo/gallery/seaweed.go
+	$(call say,GO,$@)
+	$(Q)$(call go_build,github.com/seaweedfs/raft@v$*)
+build/gallery/patched-seaweed-%: build/gallery/seaweed-% topo/gallery/seaweed.patch
+	$(call say,GO,$@)
+	$(Q)$(call go_build_patched,github.com/seaweedfs/raft)
+build/gallery/badger-%: topo/gallery/badger.go
+	$(call say,GO,$@)
+	$(Q)$(call go_build,github.com/dgraph-io/badger/v4@v$*)
+build/gallery/patched-badger-%: build/gallery/badger-% topo/gallery/badger.patch
+	$(call say,GO,$@)
+	$(Q)$(call go_build_patched,github.com/dgraph-io/badger/v4)
 build/gallery/memberlist-%: topo/gallery/memberlist.go
 	$(call say,GO,$@)
 	$(Q)$(call go_build,github.com/hashicorp/memberlist@v$*)

@@ -37,6 +37,7 @@ INVALID = FINDINGS = 3  # the exit status of a run that passed with late timers,
 # The symptom of each entry: patterns that must all occur in its failed checks or its programs' output.
 LOST = "^failed check: .*lost"
 DEFECTS = {
+    "badger-lost-table": ["file does not exist for table"],
     "etcd-early-ack": [LOST],
     "etcd-first-start": ["^panic: .*(invalid freelist page|failed to open database|self identifies as 0)"],
     "etcd-lease": ["^the lease of 2 s was revoked"],
@@ -44,6 +45,8 @@ DEFECTS = {
     "nats-lost-stream": [LOST, r"RAFT \[\w+ - S-R3F-\w+\] Deleted"],
     "raft-pipeline": ["^failed check: .*converge", "failed to append to logs"],
     "redis-torn-log": ["Bad file format reading the append only file"],
+    "seaweed-old-snapshot": ["^failed check: .*converge", "a snapshot shortens the list"],
+    "seaweed-stuck-candidate": ["^failed check: .*converge", r"became candidate\n\Z"],
     "wal-sealed-tail": ["segment is sealed"],
 }
 TRADE_OFFS = {
