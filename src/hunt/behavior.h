@@ -112,8 +112,7 @@ bool gn_behaviors_steer(struct gn_behaviors *b, const struct gn_space *s, struct
 /* Note that the fault @f has had no effect in its run. */
 void gn_steering_miss(struct gn_behaviors *b, const struct gn_drawn_fault *f);
 
-/* Draw a run with crashes at the points that have had the fewest attempts. Return: false if there are none.
- */
+/* Draw a run with crashes at the points with the fewest attempts. Return: false to pass the turn on. */
 bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
 			  struct gn_kept_run *ret);
 /* Like gn_steering_miss(). */
