@@ -1,13 +1,17 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
-"""Measure how long hunts in virtual time take until their first failure.
+"""Measure how long hunts take until their first failure.
 
 A BUG is a name from tests/planted/deep, or a topology file, which is hunted without its schedule. A SEARCH
-is `default`, a value of hunt.feedback such as `none` or `[files]`, or the path of another gossipnet. Each
-hunt has one core, so its time on an idle machine is its CPU time. A miss counts as the whole budget.
+is `default`, a value of hunt.feedback such as `none` or `[files]`, or the path of another gossipnet. A miss
+counts as the whole budget.
+
+The hunts run in virtual time, and their times are CPU times. A cgroup counts those, so run the script as root
+or with `systemd-run --user --scope`. With --live, the times are elapsed times.
 """
 import argparse
 import concurrent.futures
+import contextlib
 import itertools
 import json
 import os
@@ -24,6 +28,28 @@ ROOT = Path(__file__).resolve().parents[2]
 GN = os.environ.get("GN") or ROOT / "gossipnet"
 DEEP = ROOT / "tests/planted/deep"
 SEED_DISTANCE = 1_000_000  # a hunt uses consecutive seeds for its runs
+POLL_INTERVAL = 0.1  # seconds
+
+
+@contextlib.contextmanager
+def cpu_clock():
+    """Yield a prefix for a command, and a function that returns the CPU seconds of all its processes."""
+    mount = re.search(r"(\S+) cgroup2 ", Path("/proc/mounts").read_text())[1]
+    own = re.search("^0::(.*)", Path("/proc/self/cgroup").read_text(), re.MULTILINE)[1]
+    group = Path(tempfile.mkdtemp(prefix="hunt-search-", dir=mount + own))
+    try:
+        yield (["sh", "-c", 'echo $$ >"$0" && exec "$@"', group / "cgroup.procs"],
+               lambda: int(re.search(r"usage_usec (\d+)", (group / "cpu.stat").read_text())[1]) / 1e6)
+    finally:
+        while "populated 1" in (group / "cgroup.events").read_text():
+            time.sleep(POLL_INTERVAL)
+        group.rmdir()
+
+
+@contextlib.contextmanager
+def wall_clock():
+    start = time.monotonic()
+    yield [], lambda: time.monotonic() - start
 
 
 def hunt(args, store, bug, search, seed):
@@ -32,19 +58,22 @@ def hunt(args, store, bug, search, seed):
         store / "store.yaml", f"--set=nodes.db.environment.BUG={bug}"]
     feedback = [] if search == "default" or "/" in search else [f"--set=hunt.feedback={search}"]
     out = Path(tempfile.mkdtemp(prefix=f"{Path(bug).stem}-{seed}-", dir=args.keep or store.parent))
-    start, seconds, result = time.monotonic(), args.seconds, None
-    with subprocess.Popen([search if "/" in search else GN, "hunt", *subject, *feedback, "--virtual-time",
-                           "--cores=1", f"--for={args.seconds}s", f"--runs={args.runs}", "-o", out,
-                           f"--seed={seed * SEED_DISTANCE}"],
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
-        for line in process.stdout:
-            if not result and (seen := re.search(r'run \d+ .*broke ".*"', line)):
-                seconds, result = min(time.monotonic() - start, args.seconds), seen[0]
-                process.terminate()
+    log, failure = out.with_suffix(".log"), None
+    mode = [f"--for={args.seconds}s"] if args.live else ["--virtual-time", "--cores=1"]
+    command = [search if "/" in search else GN, "hunt", *subject, *feedback, f"--runs={args.runs}", "-o", out,
+               f"--seed={seed * SEED_DISTANCE}", *mode]
+    with (wall_clock if args.live else cpu_clock)() as (prefix, clock), log.open("w") as output, \
+            subprocess.Popen(prefix + command, stdout=output, stderr=output) as process:
+        while not failure and clock() < args.seconds and process.poll() is None:
+            time.sleep(POLL_INTERVAL)
+            failure = re.search(r'run \d+ .*broke ".*"', log.read_text())
+        seconds = min(clock(), args.seconds) if failure else args.seconds
+        process.terminate()
     if not (out / "hunt.json").exists():
-        sys.exit(f"{bug}: {line}")
-    result = result or f"missed in {json.loads((out / 'hunt.json').read_text())['runs']} runs"
-    print(f"| {Path(bug).stem} | {search} | {seed} | {seconds:.0f} s | {result} |", flush=True)
+        sys.exit(f"{bug}: {log.read_text()}")
+    runs = json.loads((out / "hunt.json").read_text())["runs"]
+    result = failure[0] if failure else f"missed in {runs} runs"
+    print(f"| {Path(bug).stem} | {search} | {seed} | {seconds:.1f} s | {result} |", flush=True)
     return seconds
 
 
@@ -56,6 +85,7 @@ def main():
     parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3])
     parser.add_argument("--seconds", type=int, default=300, help="the budget of each hunt")
     parser.add_argument("--runs", type=int, default=10000, help="a further limit of each hunt")
+    parser.add_argument("--live", action="store_true", help="hunt in real time; use it with --jobs 1")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the hunts in this directory")
     args = parser.parse_args()
