@@ -111,8 +111,10 @@ bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, stru
 		struct gn_crash_point *p = gn_one_in(random, 4) ? b->points : least_attempted(b, random);
 		struct gn_drawn_fault f =
 			draw_crash(s, random, p, member + (gn_one_in(random, 4) ? (uint32_t)i : 0));
+		/* A program writes some files only in its first start. */
+		const bool is_early = gn_space_can_meet_start(s, f.targets.all[0]) && gn_one_in(random, 2);
 
-		f.at = s->steady + gn_up_to(random, window / 3 * 2);
+		f.at = is_early ? s->from : s->steady + gn_up_to(random, window / 3 * 2);
 		f.when.within_ms = (uint32_t)((s->until - GN_MIN(f.at + f.duration, s->until)) / GN_MSEC);
 		p->attempts++;
 		crashes += gn_space_try_append(s, &ret->faults, &f);

@@ -76,6 +76,7 @@ static const struct scenario {
 	{ "restart a follower under a high load",
 	  { { GN_DRAWN_KILL, 0, FOLLOWER, LONG }, { GN_DRAWN_LOAD, 2, ALL, ALONGSIDE } } },
 	{ "isolate a follower", { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG } } },
+	{ "step the leader's clock forward", { { GN_DRAWN_CLOCK, 2, LEADER, LONG } } },
 	{ "delay each node in turn", { { GN_DRAWN_DELAY, 1, EACH_IN_TURN, LONG } } },
 	/* A leader has had no time to step down, and cannot learn of its successor. */
 	{ "wake a leader that is cut off", { CUT_OFF_LEADER, { GN_DRAWN_PAUSE, 0, LEADER, WITHIN } } },
@@ -95,7 +96,6 @@ static const struct scenario {
 	{ "cut the leader's incoming traffic", { { GN_DRAWN_ONE_WAY, 1, LEADER, LONG } } },
 	{ "power off all nodes and lose metadata", { { GN_DRAWN_LOSE_DATA, 2, ALL, BRIEF } } },
 	{ "cut a follower off from the leader", { { GN_DRAWN_CUT, 0, LEADER_AND_FOLLOWER, LONG } } },
-	{ "step the leader's clock forward", { { GN_DRAWN_CLOCK, 2, LEADER, LONG } } },
 	{ "step a follower's clock forward", { { GN_DRAWN_CLOCK, 2, FOLLOWER, LONG } } },
 	/* A log that has been overwritten is read from the disk. */
 	{ "restart all nodes after a cut", { CUT_OFF_LEADER, { GN_DRAWN_KILL, 0, ALL, AFTERWARD } } },
@@ -288,14 +288,6 @@ static void build(const struct gn_space *s, const struct step o[2], struct stand
 		append_second(s, &o[1], stand_in, ret);
 }
 
-/* Other programs have started before time zero, where no fault can reach them. */
-static bool starts_in_window(const struct gn_space *s, uint32_t node)
-{
-	const struct gn_program *program = s->topology->nodes ? s->topology->nodes[node].program : NULL;
-
-	return program && program->delayed_start && gn_program_start_time(s->topology, node) >= s->from;
-}
-
 /* Other faults, such as a cut, may leave the leader a way to keep its lease. */
 static bool deposes(const struct step *o, const struct gn_drawn_fault *f)
 {
@@ -310,7 +302,7 @@ static void add_opening(struct gn_space *s, const struct scenario *c, struct sta
 	build(s, c->steps, stand_in, &o.faults);
 	o.deposes = s->has_known_leader && deposes(c->steps, o.faults.all);
 	bool is_new = gn_space_contains(s, &o.faults) &&
-		      (!o.is_at_start || starts_in_window(s, o.faults.all->targets.all[0]));
+		      (!o.is_at_start || gn_space_can_meet_start(s, o.faults.all->targets.all[0]));
 
 	for (size_t i = 0; is_new && i < s->n_openings; i++)
 		is_new = !gn_faults_equal(&o.faults, &s->openings[i].faults);
@@ -472,7 +464,7 @@ void gn_space_vary_openings(const struct gn_space *s, struct gn_rand *random, st
 		stand_ins[i] = (struct stand_in){ named.index, gn_one_in(random, 2) };
 		pattern[i] = draw_step(s, random, must_restart, stand_ins[i].overrides_roles);
 	}
-	if (pattern->victim == MEMBER && starts_in_window(s, s->targets[named.index]))
+	if (pattern->victim == MEMBER && gn_space_can_meet_start(s, s->targets[named.index]))
 		at = s->from;
 	ret->n = 0;
 	for (uint32_t i = 0; i < 2 * GN_FAULTS_MAX && ret->n < s->topology->hunt->max_faults; i++) {

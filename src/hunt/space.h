@@ -153,6 +153,8 @@ bool gn_space_try_append(const struct gn_space *s, struct gn_faults *faults, con
 
 /* Return whether such a fault can meet what the program of @node does at the time @at. */
 bool gn_space_can_meet(const struct gn_space *s, uint32_t node, int64_t at);
+/* Return whether a fault can meet the first start of @node. Most programs start before time zero. */
+bool gn_space_can_meet_start(const struct gn_space *s, uint32_t node);
 
 /* Change @f into the next simpler kind of fault with a similar effect, such as a power loss into a kill.
  * Return: false if there is none. The result may lie outside the space. */

@@ -307,3 +307,10 @@ bool gn_space_can_meet(const struct gn_space *s, uint32_t node, int64_t at)
 	return node < s->topology->n_nodes && s->traits[node] & GN_TRAIT_TARGET && at > (int64_t)s->from &&
 	       (gn_time)at + s->role_wait + s->shortest < latest_end(s);
 }
+
+bool gn_space_can_meet_start(const struct gn_space *s, uint32_t node)
+{
+	const struct gn_program *program = s->topology->nodes ? s->topology->nodes[node].program : NULL;
+
+	return program && program->delayed_start && gn_program_start_time(s->topology, node) >= s->from;
+}

@@ -672,6 +672,21 @@ static void few_runs_cover_all_crash_points(void **state GN_UNUSED)
 	assert_int_equal(files[GN_ON_SYNC], 0xf);
 }
 
+static void crash_points_cover_a_first_start(void **state GN_UNUSED)
+{
+	SPACE(f, "{duration: 30s, network: {}, nodes: [{name: r, command: exec sleep 99, start: 50ms}]}");
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	uint32_t early = 0;
+	struct gn_kept_run run;
+
+	observe(&f, &b, NULL, (struct gn_sighting){ GN_FEEDBACK_FILES, "r", "create /id", "", .count = 1 });
+	assert_true(gn_crash_points_draw(&b, f.s, &f.random, &run));
+	assert_loads(&f, &run.faults);
+	for (const struct gn_drawn_fault *a = run.faults.all; a < run.faults.all + run.faults.n; a++)
+		early += a->at == 50 * GN_MSEC;
+	assert_in_range(early, 1, run.faults.n - 1);
+}
+
 /* A line that is rare in one role is no rare moment, because a trigger fires in any role. */
 static void steering_prefers_the_conclusion_of_a_rare_step(void **state GN_UNUSED)
 {
@@ -758,6 +773,7 @@ int main(void)
 		cmocka_unit_test(a_live_hunt_draws_the_kinds_evenly),
 		cmocka_unit_test(a_flaky_schedule_gets_a_role_and_a_shorter_run),
 		cmocka_unit_test(few_runs_cover_all_crash_points),
+		cmocka_unit_test(crash_points_cover_a_first_start),
 		cmocka_unit_test(steering_prefers_the_conclusion_of_a_rare_step),
 		cmocka_unit_test(a_damaged_corpus_leads_to_valid_runs),
 	};
