@@ -41,6 +41,7 @@ DEFECTS = {
     "etcd-early-ack": [LOST],
     "etcd-first-start": ["^panic: .*(invalid freelist page|failed to open database|self identifies as 0)"],
     "etcd-lease": ["^the lease of 2 s was revoked"],
+    "etcd-no-voters": ["restarting local member.*commit-index.:0", "failed to publish local member"],
     "etcd-watch": ["^failed check: .*(duplicated|twice)", "restored mvcc store"],
     "nats-lost-stream": [LOST, r"RAFT \[\w+ - S-R3F-\w+\] Deleted"],
     "raft-pipeline": ["^failed check: .*converge", "failed to append to logs"],
