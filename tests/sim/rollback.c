@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Compares the rollback of a power loss with a naive model. Threads make random calls on real files, under
- *the real filter and recorder. The model looks at all files after each call, and keeps every version of each
- *file and of the names since their last sync. The state after the rollback must consist of those versions.
+ * the real filter and recorder. The model looks at all files after each call, and keeps every version of
+ * each file and of the names since their last sync. The state after the rollback must consist of those.
  *
  *	rollback	600 sequences
  *	rollback long	100,000 sequences
@@ -354,7 +354,16 @@ static void run_sequence(void)
 		gn_close_p(&m.fds[slot]);
 }
 
+static void append_record(void)
+{
+	GN_CLEANUP(gn_close_p) int fd = open("log", O_WRONLY | O_APPEND);
+
+	ANY(write(fd, "record", 6));
+}
+
 /* ---- the threads ---- */
+
+static void (*next_calls)(void);
 
 static void *monitor(void *argument GN_UNUSED)
 {
@@ -371,9 +380,16 @@ static void *program(void *listener)
 	for (;;) {
 		pthread_barrier_wait(&round_trip);
 		pthread_barrier_wait(&round_trip);
-		run_sequence();
+		next_calls();
 	}
 	return NULL;
+}
+
+static void record(void (*calls)(void))
+{
+	next_calls = calls;
+	pthread_barrier_wait(&round_trip);
+	pthread_barrier_wait(&round_trip);
 }
 
 static bool start_threads(void)
@@ -430,8 +446,7 @@ static bool try_sequence(struct gn_damage *d, unsigned seed)
 	gn_rand_init(&generator, seed, GN_RAND_SCHEDULE, 0);
 	gn_rand_init(&d->rand, seed, GN_RAND_DISK, 0);
 	set_up_files();
-	pthread_barrier_wait(&round_trip);
-	pthread_barrier_wait(&round_trip);
+	record(run_sequence);
 	if (seed % 7 == 0) {
 		static const char filler[5 << 20];
 		const struct gn_undo_entry e = {
@@ -453,11 +468,23 @@ static bool try_sequence(struct gn_damage *d, unsigned seed)
 	return false;
 }
 
+/* Return whether a power loss leaves zeros in place of a short record. */
+static bool tears_append(struct gn_damage *d)
+{
+	GN_CLEANUP(gn_close_p) int fd = open("log", O_RDWR | O_CREAT | O_TRUNC, 0644);
+	struct gn_err err;
+	char first;
+
+	record(append_record);
+	return !gn_roll_back(d, &undo_log, GN_LOSE_SECTORS, gn_wall_now(), &err) &&
+	       read(fd, &first, 1) == 1 && !first;
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const nothing[] = { NULL };
 	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/rollback-XXXXXX", getenv("TMPDIR") ?: "/tmp");
-	unsigned reports[GN_N_DAMAGE_KINDS] = { 0 }, wrong = 0, first_wrong = 0;
+	unsigned reports[GN_N_DAMAGE_KINDS] = { 0 }, wrong = 0, first_wrong = 0, torn = 0;
 	struct gn_damage d = { open("/", O_PATH), nothing, nothing, .report = note_report,
 			       .context = reports };
 	struct test t;
@@ -481,6 +508,9 @@ int main(int argc, char **argv)
 	      reports[GN_DAMAGE_RENAME_LOST], reports[GN_DAMAGE_DELETION_LOST]);
 	check(&t, reports[GN_DAMAGE_UNREACHABLE] < n / 100, "%u changes could not be undone",
 	      reports[GN_DAMAGE_UNREACHABLE]);
+	for (int i = 0; is_ready && i < 300; i++)
+		torn += tears_append(&d);
+	check(&t, torn > 165 && torn < 235, "%u of 300 appends are torn", torn);
 	if (is_ready) {
 		gn_empty_directory(AT_FDCWD, ".", NULL, NULL);
 		rmdir(dir);

@@ -76,17 +76,20 @@ struct fate {
 	size_t n_ranges;
 };
 
-/* No sector mixes data from before and after a truncation. */
-static struct fate draw_fate(struct rollback *b, const struct gn_undo_entry *const *changes, size_t n)
+/* Draw a fate for a file that now has @size bytes. Without @rand, it loses all @changes. No sector mixes data
+ * from before and after a truncation. */
+static struct fate draw_fate(struct gn_rand *rand, const struct gn_undo_entry *const *changes, size_t n,
+			     uint64_t size)
 {
 	static const uint64_t units[] = { 0, SECTOR, PAGE };
 	struct fate f = { .limit = n };
 
-	if (b->model != GN_LOSE_WRITES) {
-		f.cut = gn_rand_below(&b->d->rand, n + 1);
-		f.unit = units[gn_rand_below(&b->d->rand, GN_ARRAY_LEN(units))];
-		f.seed = gn_rand_next(&b->d->rand);
+	if (rand) {
+		f.cut = gn_rand_below(rand, n + 1);
+		f.unit = units[gn_rand_below(rand, GN_ARRAY_LEN(units))];
+		f.seed = gn_rand_next(rand);
 	}
+	f.size = f.cut < n ? changes[f.cut]->r.size : size;
 	for (size_t i = 0; i < f.limit; i++)
 		if (changes[i]->r.type == GN_UNDO_RESIZE)
 			*(i < f.cut ? &f.first : &f.limit) = i + (i < f.cut);
@@ -120,6 +123,42 @@ static bool is_lost(const struct fate *f, size_t change, uint64_t offset)
 		return change >= f->cut;
 	return change >=
 	       f->first + gn_rand_seed(f->seed, GN_RAND_DISK, offset / f->unit) % (f->limit - f->first + 1);
+}
+
+/* Return whether @f keeps some of the @changes, but not all. */
+static bool is_partial(const struct fate *f, const struct gn_undo_entry *const *changes, size_t n)
+{
+	if (!f->unit || !n)
+		return f->cut && f->cut < n;
+	bool keeps = f->size != changes[0]->r.size, loses = false;
+
+	for (size_t i = 0; i < n; i++) {
+		const uint64_t end = changes[i]->r.offset + changes[i]->r.length;
+
+		loses |= end > f->size;
+		for (uint64_t at = changes[i]->r.offset; at < GN_MIN(end, f->size) && !(keeps && loses);
+		     at += f->unit - at % f->unit)
+			*(is_lost(f, i, at) ? &loses : &keeps) = true;
+	}
+	return keeps && loses;
+}
+
+/* One draw tears only a sixth of single appends. The others merely repeat a kill or GN_LOSE_WRITES, so a
+ * partial fate gets several chances. The further draws do not affect the fates of other files. */
+static struct fate choose_fate(struct rollback *b, const struct gn_undo_entry *const *changes, size_t n,
+			       uint64_t size)
+{
+	enum { DRAWS = 6 };
+	struct gn_rand further;
+
+	if (b->model == GN_LOSE_WRITES)
+		return draw_fate(NULL, changes, n, size);
+	struct fate f = draw_fate(&b->d->rand, changes, n, size);
+
+	gn_rand_init(&further, f.seed, GN_RAND_DISK, 0);
+	for (int i = 1; i < DRAWS && !is_partial(&f, changes, n); i++)
+		f = draw_fate(&further, changes, n, size);
+	return f;
 }
 
 /* Give the bytes from @from up to @to their contents before the change @e. */
@@ -185,10 +224,9 @@ static int roll_back_data(struct rollback *b, const struct gn_undo_file *file, i
 	for (size_t i = 0; i < file->n; i++)
 		if (gn_undo_changes_data(&file->entries[i]->r) && !file->entries[i]->r.is_durable)
 			changes[n++] = file->entries[i];
-	struct fate f = draw_fate(b, changes, n);
+	struct fate f = choose_fate(b, changes, n, size);
 	const uint64_t before = size;
 
-	f.size = f.cut < n ? changes[f.cut]->r.size : size;
 	for (size_t i = 0; i < file->n; i++)
 		if (file->entries[i]->range_until && !file->entries[i]->r.is_durable)
 			keep_range(&f, file->entries[i], changes, n, size);
