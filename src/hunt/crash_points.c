@@ -86,6 +86,30 @@ static struct gn_drawn_fault draw_crash(const struct gn_space *s, struct gn_rand
 	return f;
 }
 
+/* Append @f, which waits for its crash point from the time @at until the window ends. */
+static void arm(const struct gn_space *s, struct gn_faults *faults, struct gn_drawn_fault f, gn_time at)
+{
+	f.at = at;
+	f.when.within_ms = (uint32_t)((s->until - GN_MIN(at + f.duration, s->until)) / GN_MSEC);
+	gn_space_try_append(s, faults, &f);
+}
+
+/* A wrong recovery from a torn record shows in the next recovery, unless a compaction comes first. So crash
+ * @member at the frequent point @p, and again each time that it has worked for a moment. */
+static void crash_repeatedly(const struct gn_space *s, struct gn_rand *random, const struct gn_crash_point *p,
+			     uint32_t member, struct gn_faults *faults)
+{
+	const gn_dur scale = gn_space_time_scale(s);
+	gn_time at = s->steady + gn_up_to(random, (s->until - s->steady) / 2);
+
+	for (uint32_t i = 0; i < s->topology->hunt->max_faults / 3; i++) {
+		const struct gn_drawn_fault f = draw_crash(s, random, p, member);
+
+		arm(s, faults, f, at);
+		at += (f.duration + s->startup + scale / 8) / GN_MSEC * GN_MSEC + gn_up_to(random, scale / 8);
+	}
+}
+
 /* Damage often shows only in a later recovery of the same node, so most crashes of a run hit one. A higher
  * load brings more compactions. */
 bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
@@ -94,7 +118,6 @@ bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, stru
 	const uint32_t most = s->topology->hunt->max_faults,
 		       member = (uint32_t)gn_rand_below(random, 1 << 20);
 	const gn_dur window = (s->until - s->steady) / GN_MSEC * GN_MSEC;
-	uint32_t crashes = 0;
 
 	if (s->topology->hunt->feedback & 1u << GN_FEEDBACK_FILES)
 		list_points(b, s);
@@ -106,21 +129,22 @@ bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, stru
 				    &(struct gn_drawn_fault){ GN_DRAWN_LOAD, s->steady,
 							      window / 2 / GN_MSEC * GN_MSEC,
 							      .severity = 1 });
+	const uint32_t loads = ret->faults.n;
+
+	/* The first point is any sync. The next member is used because the crashes below mostly spare it. */
+	crash_repeatedly(s, random, b->points, member + 1, &ret->faults);
 	for (int i = 0; i < ATTEMPTS && ret->faults.n < most; i++) {
-		/* Only some power losses tear a record, so the first point, any sync, has a fixed share. */
-		struct gn_crash_point *p = gn_one_in(random, 4) ? b->points : least_attempted(b, random);
-		struct gn_drawn_fault f =
+		struct gn_crash_point *p = least_attempted(b, random);
+		const struct gn_drawn_fault f =
 			draw_crash(s, random, p, member + (gn_one_in(random, 4) ? (uint32_t)i : 0));
 		/* A program writes some files only in its first start. */
 		const bool is_early = gn_space_can_meet_start(s, f.targets.all[0]) && gn_one_in(random, 2);
 
-		f.at = is_early ? s->from : s->steady + gn_up_to(random, window / 3 * 2);
-		f.when.within_ms = (uint32_t)((s->until - GN_MIN(f.at + f.duration, s->until)) / GN_MSEC);
 		p->attempts++;
-		crashes += gn_space_try_append(s, &ret->faults, &f);
+		arm(s, &ret->faults, f, is_early ? s->from : s->steady + gn_up_to(random, window / 3 * 2));
 	}
 	gn_faults_sort(&ret->faults);
-	return crashes;
+	return ret->faults.n > loads;
 }
 
 void gn_crash_points_miss(struct gn_behaviors *b, const struct gn_space *s, const struct gn_drawn_fault *f)

@@ -110,6 +110,7 @@ struct plan {
 	const struct gn_space *s;
 	struct gn_rand *random;
 	struct gn_faults *faults;
+	uint32_t kinds;			      /* mask of those that the run may add */
 	bool is_at_conclusion, is_provokable; /* the behavior of the present episode */
 	gn_time calm;			      /* when the faults so far will probably have ended */
 };
@@ -141,7 +142,7 @@ static enum gn_drawn_kind draw_kind(const struct plan *p, bool prefers_stall)
 		const bool is_preferred =
 			prefers_stall && (kind == GN_DRAWN_SLOW_DISK || kind == GN_DRAWN_PAUSE);
 
-		if (p->s->kinds >> kind & 1 &&
+		if (p->kinds >> kind & 1 &&
 		    takes_over(p->random, (weights[kind] ?: 1u) * (is_preferred ? 4 : 1), &total))
 			chosen = kind;
 	}
@@ -318,10 +319,19 @@ static bool add_episode(struct plan *p, const struct gn_behaviors *b, const stru
 	return false;
 }
 
+/* A restart repairs all damage to the memory of a program, so half of the runs add none. */
+static uint32_t draw_kinds(const struct gn_space *s, struct gn_rand *random)
+{
+	const uint32_t others =
+		s->kinds & ~(1u << GN_DRAWN_KILL | 1u << GN_DRAWN_POWER_OFF | 1u << GN_DRAWN_LOSE_DATA);
+
+	return others && gn_one_in(random, 2) ? others : s->kinds;
+}
+
 bool gn_behaviors_steer(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
 			struct gn_kept_run *ret)
 {
-	struct plan p = { s, random, &ret->faults, .calm = s->steady };
+	struct plan p = { s, random, &ret->faults, draw_kinds(s, random), .calm = s->steady };
 
 	ret->faults.n = 0;
 	for (size_t episode = 0; episode < GN_MIN(b->n_kept / 2 + 1, (size_t)EPISODES_MAX); episode++) {

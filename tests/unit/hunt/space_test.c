@@ -5,6 +5,7 @@
 
 #include <glob.h>
 
+#include "hunt/kinds.h"
 #include "hunt/shrink.h"
 #include "hunt/strategies.h"
 #include "store/tree.h"
@@ -687,6 +688,47 @@ static void crash_points_cover_a_first_start(void **state GN_UNUSED)
 	assert_in_range(early, 1, run.faults.n - 1);
 }
 
+static void a_node_crashes_again_soon_after_its_recovery(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES(""));
+	int runs = 0;
+
+	for (int i = 0; i < 20; i++) {
+		GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+		const gn_dur scale = gn_space_time_scale(f.s);
+		struct gn_kept_run run;
+		bool has_pair = false;
+
+		observe(&f, &b, NULL,
+			(struct gn_sighting){ GN_FEEDBACK_FILES, "r", "create /a", "", .count = 1 });
+		assert_true(gn_crash_points_draw(&b, f.s, &f.random, &run));
+		for (const struct gn_drawn_fault *z = run.faults.all; z < run.faults.all + run.faults.n; z++)
+			for (const struct gn_drawn_fault *a = run.faults.all; a < z; a++)
+				has_pair |= a->when.count && !*a->when.pattern && !*z->when.pattern &&
+					    a->targets.all[0] == z->targets.all[0] &&
+					    z->at >= a->at + a->duration + scale / 8 &&
+					    z->at <= a->at + a->duration + scale / 4;
+		runs += has_pair;
+	}
+	assert_in_range(runs, 17, 20);
+}
+
+static void half_of_the_steered_runs_add_no_restart(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES("kinds: [kill, clock]"));
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	struct gn_kept_run run = { 0 };
+	int runs = 0;
+
+	observe(&f, &b, &run,
+		(struct gn_sighting){ GN_FEEDBACK_OUTPUT, "r", "voted", "voted", 1, 0, GN_SEC, false });
+	for (int i = 0; i < 100; i++) {
+		assert_true(gn_behaviors_steer(&b, f.s, &f.random, &run));
+		runs += !(gn_faults_kinds(&run.faults) & 1u << GN_DRAWN_KILL);
+	}
+	assert_in_range(runs, 35, 70);
+}
+
 /* A line that is rare in one role is no rare moment, because a trigger fires in any role. */
 static void steering_prefers_the_conclusion_of_a_rare_step(void **state GN_UNUSED)
 {
@@ -774,6 +816,8 @@ int main(void)
 		cmocka_unit_test(a_flaky_schedule_gets_a_role_and_a_shorter_run),
 		cmocka_unit_test(few_runs_cover_all_crash_points),
 		cmocka_unit_test(crash_points_cover_a_first_start),
+		cmocka_unit_test(a_node_crashes_again_soon_after_its_recovery),
+		cmocka_unit_test(half_of_the_steered_runs_add_no_restart),
 		cmocka_unit_test(steering_prefers_the_conclusion_of_a_rare_step),
 		cmocka_unit_test(a_damaged_corpus_leads_to_valid_runs),
 	};
