@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The agenda of a search: which runs come next, with which faults, and what budget they need. A run without
- * faults comes first. The opening scenarios then alternate with the runs of the strategies. A live search
+ * faults comes first. The opening scenarios follow, with runs of the strategies in between. A live search
  * queues an opening again until a valid run has shown its effect. */
 #include <string.h>
 
@@ -10,9 +10,9 @@
 
 /* Each further attempt at an opening lets this many more random runs go first. */
 enum { BACKOFF_RUNS = 2 };
-/* The first openings find most bugs, and give the search its first behavior, so few runs come between them.
- */
-enum { FIRST_OPENINGS = 12 };
+/* Another run follows this many runs with openings. It costs about two of them, so the strategies get a
+ * quarter of the time until all openings have run. */
+enum { OPENINGS_IN_A_ROW = 6 };
 
 static bool has_agenda(const struct gn_hunter *h)
 {
@@ -63,13 +63,14 @@ void gn_agenda_draw(const struct gn_space *s, const struct gn_planned_run *run, 
 		gn_strategy_draw(s, NULL, run->number, ret);
 }
 
-/* Return the number of other runs before the first attempt at the opening @i. A strict hunt must judge all
- * openings within its budget. */
-static uint32_t runs_before(const struct gn_hunter *h, uint32_t i)
+/* Return whether a strategy gets the place @at. A strict hunt must judge all openings within its budget. */
+static bool is_for_strategy(const struct gn_hunter *h, size_t at)
 {
-	if (h->o->is_strict || h->result->openings[i].runs)
-		return 0;
-	return i >= FIRST_OPENINGS || i == FIRST_OPENINGS / 2;
+	size_t row = 0;
+
+	while (row < at && h->agenda[at - row - 1].n_openings)
+		row++;
+	return !h->o->is_strict && row >= OPENINGS_IN_A_ROW;
 }
 
 /* Put @run behind the other openings. */
@@ -79,8 +80,7 @@ static void insert(struct gn_hunter *h, const struct gn_planned_run *run, uint32
 
 	while (at && h->agenda[at - 1].number && !h->agenda[at - 1].n_openings)
 		at--;
-	at = GN_MAX(at + runs_before(h, run->openings[0]),
-		    earlier_runs > 1 ? BACKOFF_RUNS * earlier_runs : 0);
+	at = GN_MAX(at + is_for_strategy(h, at), earlier_runs > 1 ? BACKOFF_RUNS * earlier_runs : 0);
 	gn_agenda_peek(h, (uint32_t)at);
 	*GN_APPEND(h->agenda, h->n_agenda, h->cap_agenda) = *run;
 	memmove(h->agenda + at + 1, h->agenda + at, (h->n_agenda - 1 - at) * sizeof(*run));

@@ -72,31 +72,24 @@ static const struct scenario {
 	{ "power off a node that catches up after a restart",
 	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
 	{ "power off a node in its first start", { { GN_DRAWN_LOSE_DATA, 1, MEMBER, AT_FIRST_START } } },
+	{ "kill a node while it restarts",
+	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_KILL, 0, MEMBER, IN_RESTART } } },
+	{ "isolate the leader", { { GN_DRAWN_PARTITION, 0, LEADER, LONG } } },
+	{ "power off each node in turn", { { GN_DRAWN_LOSE_DATA, 0, EACH_IN_TURN, BRIEF } } },
+	{ "step the leader's clock forward", { { GN_DRAWN_CLOCK, 2, LEADER, LONG } } },
+	{ "cut the leader's incoming traffic", { { GN_DRAWN_ONE_WAY, 1, LEADER, LONG } } },
+	{ "power off all nodes and lose metadata", { { GN_DRAWN_LOSE_DATA, 2, ALL, BRIEF } } },
+	{ "isolate a follower", { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG } } },
+	{ "cut a follower off from the leader", { { GN_DRAWN_CUT, 0, LEADER_AND_FOLLOWER, LONG } } },
 	/* The log is compacted while a member lacks it. */
 	{ "restart a follower under a high load",
 	  { { GN_DRAWN_KILL, 0, FOLLOWER, LONG }, { GN_DRAWN_LOAD, 2, ALL, ALONGSIDE } } },
-	{ "isolate a follower", { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG } } },
-	{ "step the leader's clock forward", { { GN_DRAWN_CLOCK, 2, LEADER, LONG } } },
-	{ "delay each node in turn", { { GN_DRAWN_DELAY, 1, EACH_IN_TURN, LONG } } },
 	/* A leader has had no time to step down, and cannot learn of its successor. */
 	{ "wake a leader that is cut off", { CUT_OFF_LEADER, { GN_DRAWN_PAUSE, 0, LEADER, WITHIN } } },
+	{ "delay each node in turn", { { GN_DRAWN_DELAY, 1, EACH_IN_TURN, LONG } } },
+	{ "step a follower's clock forward", { { GN_DRAWN_CLOCK, 2, FOLLOWER, LONG } } },
 	/* A lease outlives the election. */
 	{ "cut off the leader and step its clock", { CUT_OFF_LEADER, { GN_DRAWN_CLOCK, 3, LEADER, ALONGSIDE } } },
-	/* A write is acknowledged while it is being synced. */
-	{ "power off all nodes at an acknowledgment",
-	  { { GN_DRAWN_SLOW_DISK, 1, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
-	/* Syncs as slow as those may exceed the timeout of the clients. */
-	{ "power off all nodes at a prompt acknowledgment",
-	  { { GN_DRAWN_SLOW_DISK, 0, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
-	{ "kill a node while it restarts",
-	  { { GN_DRAWN_KILL, 0, MEMBER, LONG }, { GN_DRAWN_KILL, 0, MEMBER, IN_RESTART } } },
-	{ "preempt all threads", { { GN_DRAWN_PREEMPT, 1, ALL, LONG } } },
-	{ "isolate the leader", { { GN_DRAWN_PARTITION, 0, LEADER, LONG } } },
-	{ "power off each node in turn", { { GN_DRAWN_LOSE_DATA, 0, EACH_IN_TURN, BRIEF } } },
-	{ "cut the leader's incoming traffic", { { GN_DRAWN_ONE_WAY, 1, LEADER, LONG } } },
-	{ "power off all nodes and lose metadata", { { GN_DRAWN_LOSE_DATA, 2, ALL, BRIEF } } },
-	{ "cut a follower off from the leader", { { GN_DRAWN_CUT, 0, LEADER_AND_FOLLOWER, LONG } } },
-	{ "step a follower's clock forward", { { GN_DRAWN_CLOCK, 2, FOLLOWER, LONG } } },
 	/* A log that has been overwritten is read from the disk. */
 	{ "restart all nodes after a cut", { CUT_OFF_LEADER, { GN_DRAWN_KILL, 0, ALL, AFTERWARD } } },
 	/* A member with an outdated log takes part in an election. */
@@ -105,8 +98,15 @@ static const struct scenario {
 	{ "power off all nodes at an election", { CUT_OFF_LEADER, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ELECTION } } },
 	{ "power off a node that catches up after a partition",
 	  { { GN_DRAWN_PARTITION, 0, MEMBER, LONG }, { GN_DRAWN_LOSE_DATA, 0, MEMBER, AT_CATCH_UP } } },
+	/* A write is acknowledged while it is being synced. */
+	{ "power off all nodes at an acknowledgment",
+	  { { GN_DRAWN_SLOW_DISK, 1, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
+	/* Syncs as slow as those may exceed the timeout of the clients. */
+	{ "power off all nodes at a prompt acknowledgment",
+	  { { GN_DRAWN_SLOW_DISK, 0, ALL, LONG }, { GN_DRAWN_LOSE_DATA, 0, ALL, AT_ACKNOWLEDGMENT } } },
 	{ "restart the leader while a node catches up",
 	  { { GN_DRAWN_PARTITION, 0, FOLLOWER, LONG }, { GN_DRAWN_KILL, 0, LEADER, AT_CATCH_UP } } },
+	{ "preempt all threads", { { GN_DRAWN_PREEMPT, 1, ALL, LONG } } },
 };
 /* clang-format on */
 
