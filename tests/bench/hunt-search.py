@@ -86,6 +86,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=300, help="the budget of each hunt")
     parser.add_argument("--runs", type=int, default=10000, help="a further limit of each hunt")
     parser.add_argument("--live", action="store_true", help="hunt in real time; use it with --jobs 1")
+    parser.add_argument("--coverage", action="store_true", help="build the store with coverage counters")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the hunts in this directory")
     args = parser.parse_args()
@@ -95,7 +96,8 @@ def main():
     with tempfile.TemporaryDirectory() as work, concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
         os.chmod(work, 0o755)
         store = shutil.copytree(DEEP, Path(work, "deep"))
-        subprocess.run(["cc", "-O2", "-o", store / "store", *store.glob("*.c")], check=True)
+        compiler = ["clang", "-fsanitize-coverage=inline-8bit-counters"] if args.coverage else ["cc"]
+        subprocess.run([*compiler, "-O2", "-o", store / "store", *store.glob("*.c")], check=True)
         hunts = [(search, pool.submit(hunt, args, store, bug, search, seed))
                  for seed, bug, search in itertools.product(args.seeds, bugs, args.searches)]
         times = {search: [h.result() for s, h in hunts if s == search] for search in args.searches}
