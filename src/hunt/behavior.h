@@ -115,6 +115,9 @@ void gn_steering_miss(struct gn_behaviors *b, const struct gn_drawn_fault *f);
 /* Draw a run with crashes at the points with the fewest attempts. Return: false to pass the turn on. */
 bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
 			  struct gn_kept_run *ret);
+/* Likewise, draw a run in which each member of a group falls behind, and crashes while it catches up. */
+bool gn_crash_points_draw_catch_ups(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
+				    struct gn_kept_run *ret);
 /* Like gn_steering_miss(). */
 void gn_crash_points_miss(struct gn_behaviors *b, const struct gn_space *s, const struct gn_drawn_fault *f);
 

@@ -7,7 +7,7 @@
 #include "hunt/kinds.h"
 #include "topo/hunt.h"
 
-enum { POINTS_MAX = 256, ATTEMPTS = 100, CALLS_MAX = 4 };
+enum { POINTS_MAX = 256, ATTEMPTS = 100, CALLS_MAX = 4, CATCH_UPS_MAX = 3 };
 /* A crash point that a run has not reached counts as this many further attempts. */
 enum { MISS_PENALTY = 2 };
 /* Once each point has had this many attempts, half of the turns go to other strategies. */
@@ -67,6 +67,13 @@ static struct gn_crash_point *least_attempted(const struct gn_behaviors *b, stru
 	return least;
 }
 
+static bool takes_turn(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random)
+{
+	if (s->topology->hunt->feedback & 1u << GN_FEEDBACK_FILES)
+		list_points(b, s);
+	return b->n_points && (least_attempted(b, random)->attempts < THOROUGH || !gn_one_in(random, 2));
+}
+
 /* A program has the most unsynced data when it begins a sync. Its peers hide a loss unless they crash too. */
 static struct gn_drawn_fault draw_crash(const struct gn_space *s, struct gn_rand *random,
 					const struct gn_crash_point *p, uint32_t member)
@@ -119,9 +126,7 @@ bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, stru
 		       member = (uint32_t)gn_rand_below(random, 1 << 20);
 	const gn_dur window = (s->until - s->steady) / GN_MSEC * GN_MSEC;
 
-	if (s->topology->hunt->feedback & 1u << GN_FEEDBACK_FILES)
-		list_points(b, s);
-	if (!b->n_points || (least_attempted(b, random)->attempts >= THOROUGH && gn_one_in(random, 2)))
+	if (!takes_turn(b, s, random))
 		return false;
 	ret->faults.n = 0;
 	if (most > 1 && gn_one_in(random, 2))
@@ -145,6 +150,52 @@ bool gn_crash_points_draw(struct gn_behaviors *b, const struct gn_space *s, stru
 	}
 	gn_faults_sort(&ret->faults);
 	return ret->faults.n > loads;
+}
+
+/* Let @node fall behind from the time @at on, and crash it at its @count-th write or sync afterward. A higher
+ * load makes its peers compact their logs meanwhile. Return: when the node has probably recovered. */
+static gn_time interrupt_catch_up(const struct gn_space *s, struct gn_rand *random, uint32_t node,
+				  uint32_t count, gn_time at, struct gn_faults *faults)
+{
+	const gn_dur length = GN_MIN(gn_space_time_scale(s) / GN_MSEC * GN_MSEC, s->longest);
+	const uint32_t recovery_ms = (uint32_t)((s->startup + length / 2) / GN_MSEC), before = faults->n;
+	const struct gn_drawn_fault load = { GN_DRAWN_LOAD, at, length, .severity = 1 };
+	const struct gn_drawn_fault outage = { gn_one_in(random, 2) ? GN_DRAWN_KILL : GN_DRAWN_PARTITION, at,
+					       length, .targets = { 1, { node } } };
+	struct gn_drawn_fault crash = { GN_DRAWN_KILL, at + length, s->shortest, .targets = outage.targets };
+
+	crash.when = (struct gn_drawn_trigger){ gn_one_in(random, 4) ? GN_ON_SYNC : GN_ON_WRITE, count,
+						.within_ms = recovery_ms };
+	if (s->kinds & 1u << GN_DRAWN_LOSE_DATA) {
+		crash.kind = GN_DRAWN_LOSE_DATA;
+		crash.severity = (uint32_t)gn_rand_below(random, gn_kind_severities(crash.kind));
+	}
+	if (!gn_space_try_append(s, faults, &outage) || !gn_space_try_append(s, faults, &crash)) {
+		faults->n = before;
+		return at;
+	}
+	gn_space_try_append(s, faults, &load);
+	return gn_fault_end(s, &crash);
+}
+
+/* Each member falls behind only once, because a later transfer of the state would repair the damage. */
+bool gn_crash_points_draw_catch_ups(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
+				    struct gn_kept_run *ret)
+{
+	if (s->n_targets < 2 || !takes_turn(b, s, random))
+		return false;
+	const uint32_t first = (uint32_t)gn_rand_below(random, 1 << 20);
+	gn_time at = s->steady + gn_up_to(random, gn_space_time_scale(s) / 2);
+
+	ret->faults.n = 0;
+	/* An unknown number of calls, such as those for a vote, precedes the catch-up. The earliest crash
+	 * comes last, because the next failover would restart a transfer that is stuck. */
+	for (uint32_t i = GN_MIN(s->n_targets, (uint32_t)CATCH_UPS_MAX); i--;)
+		at = interrupt_catch_up(s, random, s->targets[(first + i) % s->n_targets],
+					(2u << i) - (uint32_t)gn_rand_below(random, 1u << i), at,
+					&ret->faults);
+	gn_faults_sort(&ret->faults);
+	return ret->faults.n;
 }
 
 void gn_crash_points_miss(struct gn_behaviors *b, const struct gn_space *s, const struct gn_drawn_fault *f)

@@ -30,9 +30,15 @@ static bool vary_openings(struct gn_behaviors *b GN_UNUSED, const struct gn_spac
 
 /* The strategies take turns. */
 static const struct strategy turns[] = {
-	{ gn_crash_points_draw, true }, { gn_behaviors_steer, true }, { gn_behaviors_steer, true },
-	{ gn_crash_points_draw, true }, { gn_behaviors_steer, true }, { vary_openings, false },
-	{ gn_behaviors_steer, true },	{ draw_at_random, false },
+	{ gn_crash_points_draw_catch_ups, true },
+	{ gn_crash_points_draw, true },
+	{ gn_behaviors_steer, true },
+	{ gn_crash_points_draw, true },
+	{ gn_behaviors_steer, true },
+	{ vary_openings, false },
+	{ gn_behaviors_steer, true },
+	{ draw_at_random, false },
+	{ gn_behaviors_steer, true },
 };
 
 /* The opening scenarios have the numbers from 1 on. */

@@ -139,4 +139,7 @@ install -m 644 "$top"/tests/planted/{planted.py,store.py,store.yaml} .
 hunt roles store.yaml --runs 2 --set nodes.n.environment.FIXED=true \
 	--set 'nodes.n.state.rename={leader: master, follower: replica}'
 has "roles are learned from the states" "$(summary roles 'openings[0].schedule')" '\{state: master,'
+hunt shares indexer.yaml --runs 15 --set 'hunt.kinds=[pause, partition, clock, one-way]' --set nodes.db.count=3 \
+	--set hunt.feedback=none
+same "most of the first runs go to the opening scenarios" "$(summary shares openings | grep -o '"runs":1' | wc -l)" 12
 finish

@@ -713,6 +713,26 @@ static void a_node_crashes_again_soon_after_its_recovery(void **state GN_UNUSED)
 	assert_in_range(runs, 17, 20);
 }
 
+static void each_member_crashes_once_while_it_catches_up(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES("longest: 3s"));
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	uint32_t members = 0;
+	struct gn_kept_run run;
+
+	assert_false(gn_crash_points_draw_catch_ups(&b, f.s, &f.random, &run));
+	observe(&f, &b, NULL, (struct gn_sighting){ GN_FEEDBACK_FILES, "r", "create /a", "", .count = 1 });
+	assert_true(gn_crash_points_draw_catch_ups(&b, f.s, &f.random, &run));
+	assert_loads(&f, &run.faults);
+	for (const struct gn_drawn_fault *z = run.faults.all; z < run.faults.all + run.faults.n; z++)
+		for (const struct gn_drawn_fault *a = run.faults.all; z->when.count && a < z; a++)
+			if (a->targets.n && a->targets.all[0] == z->targets.all[0]) {
+				assert_int_equal(z->at, a->at + 3 * GN_SEC);
+				members |= 1u << z->targets.all[0];
+			}
+	assert_int_equal(__builtin_popcount(members), 3);
+}
+
 static void half_of_the_steered_runs_add_no_restart(void **state GN_UNUSED)
 {
 	SPACE(f, ROLES("kinds: [kill, clock]"));
@@ -817,6 +837,7 @@ int main(void)
 		cmocka_unit_test(few_runs_cover_all_crash_points),
 		cmocka_unit_test(crash_points_cover_a_first_start),
 		cmocka_unit_test(a_node_crashes_again_soon_after_its_recovery),
+		cmocka_unit_test(each_member_crashes_once_while_it_catches_up),
 		cmocka_unit_test(half_of_the_steered_runs_add_no_restart),
 		cmocka_unit_test(steering_prefers_the_conclusion_of_a_rare_step),
 		cmocka_unit_test(a_damaged_corpus_leads_to_valid_runs),
