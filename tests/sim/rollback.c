@@ -480,11 +480,21 @@ static bool tears_append(struct gn_damage *d)
 	       read(fd, &first, 1) == 1 && !first;
 }
 
+static bool loses_all_appends(struct gn_damage *d)
+{
+	GN_CLEANUP(gn_close_p) int fd = open("log", O_RDWR | O_CREAT | O_TRUNC, 0644);
+	struct gn_err err;
+
+	for (int i = 0; i < 4; i++)
+		record(append_record);
+	return !gn_roll_back(d, &undo_log, GN_LOSE_METADATA, gn_wall_now(), &err) && !lseek(fd, 0, SEEK_END);
+}
+
 int main(int argc, char **argv)
 {
 	static const char *const nothing[] = { NULL };
 	GN_CLEANUP(gn_free_p) char *dir = gn_format("%s/rollback-XXXXXX", getenv("TMPDIR") ?: "/tmp");
-	unsigned reports[GN_N_DAMAGE_KINDS] = { 0 }, wrong = 0, first_wrong = 0, torn = 0;
+	unsigned reports[GN_N_DAMAGE_KINDS] = { 0 }, wrong = 0, first_wrong = 0, torn = 0, lost = 0;
 	struct gn_damage d = { open("/", O_PATH), nothing, nothing, .report = note_report,
 			       .context = reports };
 	struct test t;
@@ -510,7 +520,10 @@ int main(int argc, char **argv)
 	      reports[GN_DAMAGE_UNREACHABLE]);
 	for (int i = 0; is_ready && i < 300; i++)
 		torn += tears_append(&d);
-	check(&t, torn > 165 && torn < 235, "%u of 300 appends are torn", torn);
+	check(&t, torn > 130 && torn < 195, "%u of 300 appends are torn", torn);
+	for (int i = 0; is_ready && i < 300; i++)
+		lost += loses_all_appends(&d);
+	check(&t, lost >= 5, "%u of 300 files lose all of their four appends", lost);
 	if (is_ready) {
 		gn_empty_directory(AT_FDCWD, ".", NULL, NULL);
 		rmdir(dir);

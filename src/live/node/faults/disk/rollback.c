@@ -143,18 +143,21 @@ static bool is_partial(const struct fate *f, const struct gn_undo_entry *const *
 	return keeps && loses;
 }
 
-/* One draw tears only a sixth of single appends. The others merely repeat a kill or GN_LOSE_WRITES, so a
- * partial fate gets several chances. The further draws do not affect the fates of other files. */
+/* One draw tears only a sixth of single appends, so a partial fate mostly gets several chances. Some first
+ * draws stand, because a file with many changes could otherwise hardly lose or keep all of them. The further
+ * draws do not affect the fates of other files. */
 static struct fate choose_fate(struct rollback *b, const struct gn_undo_entry *const *changes, size_t n,
 			       uint64_t size)
 {
-	enum { DRAWS = 6 };
+	enum { DRAWS = 6, FIRST_STANDS_ONE_IN = 4 };
 	struct gn_rand further;
 
 	if (b->model == GN_LOSE_WRITES)
 		return draw_fate(NULL, changes, n, size);
 	struct fate f = draw_fate(&b->d->rand, changes, n, size);
 
+	if (f.seed % FIRST_STANDS_ONE_IN == 0)
+		return f;
 	gn_rand_init(&further, f.seed, GN_RAND_DISK, 0);
 	for (int i = 1; i < DRAWS && !is_partial(&f, changes, n); i++)
 		f = draw_fate(&further, changes, n, size);
