@@ -20,13 +20,17 @@ own = os.readlink("/proc/self/ns/net")
 
 def mark(link):
     """Return whether the link leads to a network namespace that had no ID."""
-    name = os.readlink(link)
-    if not name.startswith("net:") or name == own:
+    if not os.readlink(link).startswith("net:"):
         return False
     fd = os.open(link, os.O_RDONLY | os.O_NONBLOCK)
-    body = struct.pack("4xHHiHHi", 8, NETNSA_NSID, ANY_ID, 8, NETNSA_FD, fd)
-    netlink.send(struct.pack("IHH8x", 16 + len(body), RTM_NEWNSID, REQUEST_WITH_ACK) + body)
-    os.close(fd)
+    try:
+        # Test the descriptor, because the link changes while its process switches between namespaces.
+        if os.readlink(f"/proc/self/fd/{fd}") == own:
+            return False
+        body = struct.pack("4xHHiHHi", 8, NETNSA_NSID, ANY_ID, 8, NETNSA_FD, fd)
+        netlink.send(struct.pack("IHH8x", 16 + len(body), RTM_NEWNSID, REQUEST_WITH_ACK) + body)
+    finally:
+        os.close(fd)
     return struct.unpack_from("i", netlink.recv(4096), 16) == (0,)
 
 
