@@ -29,7 +29,9 @@ os.system("ping -c 1 witness")
 known = neighbors()
 class Handler(socketserver.BaseRequestHandler):
     def handle(self):
-        self.request.recv(9)
+        while self.request.recv(9):  # the client reuses a connection until it is closed
+            self.answer()
+    def answer(self):
         log.write(b"x")
         mmap.mmap(-1, 4_000_000).write(b"x" * 4_000_000)
         busy_until = time.thread_time() + 0.002

@@ -27,12 +27,17 @@ Y
 gn run periods.yaml -o periods --set nodes.s.environment.PERIODS="$(echo stall:{500:50,1000:300,2000:1500} \
 	refuse:{4000:50,4500:300,5500:1500})" >said 2>&1
 completed "known periods" $?
-# errors MS: for each period that is longer than MS, the error of the outage that overlaps it, in ms.
+# errors MS: for each period that is longer than MS, the error of the outage that overlaps it, in ms. A late
+# reply just before or after the period moves an edge of the outage, so its lateness is subtracted.
 errors() { sql periods/run.db "
 	WITH edge AS (SELECT t_ns, line, substr(line, instr(line, 's ') + 2) + 0 AS ns FROM output),
-	period AS (SELECT *, lead(ns) OVER (ORDER BY ns) - ns AS length FROM edge)
-	SELECT abs(coalesce((SELECT max(until_ns - o.t_ns) FROM outage AS o
-	                     WHERE p.t_ns + length / 2 BETWEEN o.t_ns AND until_ns), 0) - length) / 1e6
+	period AS (SELECT *, lead(ns) OVER (ORDER BY ns) - ns AS length FROM edge),
+	reply AS (SELECT t_ns AS sent, t_ns + latency_ns AS ended, latency_ns - min(latency_ns) OVER () AS late
+	          FROM request WHERE outcome = 'ok')
+	SELECT max(0, abs(coalesce((SELECT max(until_ns - o.t_ns) FROM outage AS o
+	                            WHERE p.t_ns + length / 2 BETWEEN o.t_ns AND until_ns), 0) - length)
+	              - max((SELECT late FROM reply WHERE ended < p.t_ns + length / 2 ORDER BY ended DESC),
+	                    (SELECT late FROM reply WHERE sent > p.t_ns + length ORDER BY sent))) / 1e6
 	FROM period AS p WHERE line LIKE '% begins %' AND length > $1e6 ORDER BY 1"; }
 same "the server misbehaved six times" "$(errors 0 | wc -l)" 6
 within "the longer periods are outages; largest error in ms" "$(errors 250 | tail -1)" 0 200
