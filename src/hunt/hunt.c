@@ -74,9 +74,9 @@ int gn_hunt_run(const struct gn_hunt_options *o, struct gn_hunt_result *ret, str
 	if (!r && h.spent_before)
 		gn_log(GN_LOG_INFO, "resuming the hunt in %s%s", o->dir,
 		       o->corpus ? "; --inherit applies only to a new hunt, which --fresh starts" : "");
-	r = r
-		    ?: gn_corpus_inherit(&ret->behaviors, o->space->topology, o->dir,
-					 h.spent_before ? NULL : o->corpus, err);
+	if (!r)
+		r = gn_corpus_inherit(&ret->behaviors, o->space->topology, o->dir,
+				      h.spent_before ? NULL : o->corpus, err);
 	if (!r) {
 		remove_outdated_files(o->dir);
 		GN_CLEANUP(gn_cleaner_dismiss)

@@ -19,8 +19,7 @@ struct gn_known_shape {
 
 enum { GN_SHARED_RUN_MAX = 8 };
 
-/* A run of the search. The number 0 has no faults. Only a run that feedback has steered is drawn in advance.
- */
+/* A run of the search. The number 0 has no faults. Only a steered run is drawn in advance. */
 struct gn_planned_run {
 	uint32_t number, attempt;
 	uint8_t n_openings, openings[GN_SHARED_RUN_MAX];
@@ -50,7 +49,7 @@ struct gn_hunter {
 	size_t n_agenda, cap_agenda;
 	uint32_t next_number; /* of the random run that follows the agenda */
 	char *baseline;	      /* the result of a passing run without faults, or NULL */
-	bool has_shrunk;      /* the latest run of a live search */
+	bool has_shrunk;      /* the latest run of a live search has been shrunk */
 	uint64_t explained;   /* mask of the properties of that run that need no investigation */
 	struct gn_known_shape *shapes;
 	size_t n_shapes, cap_shapes;

@@ -43,11 +43,9 @@ struct gn_kind_row {
 extern const struct gn_kind_row gn_kind_rows[GN_DRAWN_KINDS];
 
 /* The bits of gn_space.traits above those of the kinds that apply to the node. */
-#define GN_TRAIT_TARGET (UINT64_C(1) << 34)
-#define GN_TRAIT_HOST	(UINT64_C(1) << 33) /* a host, or a router that gossips */
-#define GN_TRAIT_BYSTANDER                                                              \
-	(UINT64_C(1) << 32) /* a host that is not part of the cluster, such as a client \
-			     */
+#define GN_TRAIT_TARGET	   (UINT64_C(1) << 34)
+#define GN_TRAIT_HOST	   (UINT64_C(1) << 33) /* a host, or a router that gossips */
+#define GN_TRAIT_BYSTANDER (UINT64_C(1) << 32) /* a host outside the cluster, such as a client */
 
 _Static_assert(GN_DRAWN_KINDS <= 32, "each kind has a bit in a mask");
 

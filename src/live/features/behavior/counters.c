@@ -19,7 +19,8 @@ static void *load(int fd, Elf64_Shdr *s)
 
 static struct gn_counter_array array_at(uint64_t offset, uint64_t size, size_t width)
 {
-	return (struct gn_counter_array){ offset, size / width > GN_COUNTERS_MAX ? 0 : size / width, width };
+	return (struct gn_counter_array){ offset, size / width > GN_ARRAY_COUNTERS_MAX ? 0 : size / width,
+					  width };
 }
 
 /* The settings of the build remain in a stripped program. */

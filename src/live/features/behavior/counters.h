@@ -4,7 +4,7 @@
 
 #include "util/util.h"
 
-enum { GN_COUNTERS_MAX = 1 << 22 };
+enum { GN_ARRAY_COUNTERS_MAX = 1 << 22 };
 
 struct gn_counter_array {
 	uint64_t offset; /* from the entry point, modulo 2^64 */
