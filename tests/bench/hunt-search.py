@@ -61,7 +61,7 @@ def hunt(args, store, bug, search, seed):
     log, failure = out.with_suffix(".log"), None
     mode = [f"--for={args.seconds}s"] if args.live else ["--virtual-time", "--cores=1"]
     command = [search if "/" in search else GN, "hunt", *subject, *feedback, f"--runs={args.runs}", "-o", out,
-               f"--seed={seed * SEED_DISTANCE}", *mode]
+               f"--seed={seed * SEED_DISTANCE}", *mode, *(f"--set={setting}" for setting in args.set)]
     with (wall_clock if args.live else cpu_clock)() as (prefix, clock), log.open("w") as output, \
             subprocess.Popen(prefix + command, stdout=output, stderr=output) as process:
         while not failure and clock() < args.seconds and process.poll() is None:
@@ -85,6 +85,7 @@ def main():
     parser.add_argument("--seeds", nargs="+", type=int, default=[1, 2, 3])
     parser.add_argument("--seconds", type=int, default=300, help="the budget of each hunt")
     parser.add_argument("--runs", type=int, default=10000, help="a further limit of each hunt")
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="for each hunt")
     parser.add_argument("--live", action="store_true", help="hunt in real time; use it with --jobs 1")
     parser.add_argument("--coverage", action="store_true", help="build the store with coverage counters")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))

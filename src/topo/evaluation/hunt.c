@@ -152,6 +152,8 @@ int gn_planning_hunt(struct gn_planning *p)
 	if (h->has_triggers || !h->kinds || h->kinds & 1u << GN_DRAWN_LOSE_DATA)
 		h->triggers = read_subset(p, raw, "triggers", GN_TRIGGER_KINDS);
 	h->feedback = read_subset(p, raw, "feedback", GN_FEEDBACK_SOURCES);
+	if (!raw->feedback.at) /* these have not helped in the benchmark; see docs/hunts.md */
+		h->feedback &= ~(1u << GN_FEEDBACK_STATES | 1u << GN_FEEDBACK_COVERAGE);
 	if (h->longest && h->longest < h->shortest)
 		gn_value_error(p, raw->longest.at, "\"longest\" must be at least \"shortest\" (%s)",
 			       raw->shortest.at->text);
