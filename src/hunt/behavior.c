@@ -148,6 +148,7 @@ static struct gn_known_behavior *count(struct gn_behaviors *b, const struct gn_s
 	if (!known || !s->count || known->last_run == b->last_run || gn_is_common_counter(known))
 		return NULL;
 	known->last_run = b->last_run;
+	known->family->first_run = known->family->first_run ?: b->last_run;
 	known->family->count += s->count;
 	known->family->conclusions += s->concludes ? s->count : 0;
 	if (!known->runs++)

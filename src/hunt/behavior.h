@@ -28,6 +28,7 @@ struct gn_sighting {
 /* The behaviors that a trigger cannot tell apart, such as one line in different roles. */
 struct gn_behavior_family {
 	uint32_t moment;      /* GN_NONE until a fault could have met one of them */
+	uint32_t first_run;   /* of this hunt, or 0 */
 	uint64_t count;	      /* of their occurrences in this hunt */
 	uint64_t conclusions; /* those of the sightings that have .concludes */
 	bool was_attempted;
@@ -108,6 +109,10 @@ void gn_behaviors_add(struct gn_behaviors *b, const struct gn_space *s, json_t *
  * there is none. */
 bool gn_behaviors_steer(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
 			struct gn_kept_run *ret);
+
+/* Likewise, draw a run in which a member falls behind, and stalls as soon as it has caught up. */
+bool gn_behaviors_stall_catch_up(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
+				 struct gn_kept_run *ret);
 
 /* Note that the fault @f has had no effect in its run. */
 void gn_steering_miss(struct gn_behaviors *b, const struct gn_drawn_fault *f);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses a rare moment of a kept run, and continues that run with a fault at this moment. The start and the
- * end of a run are costly, so the run then provokes and interrupts further moments. */
+ * end of a run are costly, so the run then provokes and interrupts further moments. A second strategy
+ * provokes the moments of a recovery with a schedule of its own. */
 #include <string.h>
 
 #include "hunt/behavior.h"
@@ -215,25 +216,29 @@ static void follow_up(struct plan *p, const struct gn_sighting *e)
 	}
 }
 
-/* Perhaps begin one of the user's operations shortly before the time @due, or before the faults so far end,
- * so that the behavior meets it half done. Return: whether there is one. */
+/* Begin one of the user's operations on @victim shortly before the time @due, when it will be half done. */
+static bool try_operation(struct plan *p, uint32_t victim, gn_time due)
+{
+	const gn_dur scale = gn_space_time_scale(p->s);
+	struct gn_drawn_fault f = gn_space_draw_step(p->s, p->random, GN_DRAWN_OPERATION, victim);
+	const gn_dur lead = scale / 8 + gn_up_to(p->random, scale / 4);
+
+	f.at = (due - GN_MIN(lead, due)) / GN_MSEC * GN_MSEC;
+	return try_append(p, &f, f.at);
+}
+
+/* Perhaps begin an operation before the time @due, or before the faults so far end. Return: whether there is
+ * one. */
 static bool overlay_operation(struct plan *p, gn_time due)
 {
 	const uint32_t victims[] = { GN_TARGET_FOLLOWER, GN_TARGET_FOLLOWER, GN_TARGET_LEADER, GN_NONE };
-	const gn_dur scale = gn_space_time_scale(p->s);
-	const gn_time latest = p->calm + scale > due ? GN_MIN(due, p->calm) : due;
+	const gn_time latest = p->calm + gn_space_time_scale(p->s) > due ? GN_MIN(due, p->calm) : due;
 
 	if (!(p->s->kinds & 1u << GN_DRAWN_OPERATION) || !p->is_provokable || gn_one_in(p->random, 3))
 		return false;
-	for (int i = 0; i < ATTEMPTS; i++) {
-		const uint32_t victim = victims[gn_rand_below(p->random, GN_ARRAY_LEN(victims))];
-		struct gn_drawn_fault f = gn_space_draw_step(p->s, p->random, GN_DRAWN_OPERATION, victim);
-		const gn_dur lead = scale / 8 + gn_up_to(p->random, scale / 4);
-
-		f.at = (latest - GN_MIN(lead, latest)) / GN_MSEC * GN_MSEC;
-		if (try_append(p, &f, f.at))
+	for (int i = 0; i < ATTEMPTS; i++)
+		if (try_operation(p, victims[gn_rand_below(p->random, GN_ARRAY_LEN(victims))], latest))
 			return true;
-	}
 	return false;
 }
 
@@ -346,4 +351,53 @@ bool gn_behaviors_steer(struct gn_behaviors *b, const struct gn_space *s, struct
 	}
 	gn_faults_sort(&ret->faults);
 	return ret->faults.n;
+}
+
+/* ---- stalling a member that has just caught up ---- */
+
+/* Return the conclusion of a step that the first run, which has no faults, has not shown; or NULL. */
+static const struct gn_sighting *choose_recovery(const struct gn_behaviors *b, const struct plan *p)
+{
+	const struct gn_sighting *chosen = NULL;
+	uint64_t total = 0;
+
+	for (const struct gn_known_behavior *k = b->all; k < b->all + b->n; k++)
+		if (k->family->first_run > 1 && is_conclusion(k) && *k->example.pattern &&
+		    takes_over(p->random, interest_of(b, p->s, k, false) * k->runs, &total))
+			chosen = &k->example;
+	return chosen;
+}
+
+/* An operation on a peer can make the cluster depend on the member that is behind. The run has only one such
+ * episode, because the failover in a second one would free a member that is stuck. */
+bool gn_behaviors_stall_catch_up(struct gn_behaviors *b, const struct gn_space *s, struct gn_rand *random,
+				 struct gn_kept_run *ret)
+{
+	struct plan p = { s, random, &ret->faults, .kinds = s->kinds };
+	const struct gn_sighting *line = s->n_targets > 1 ? choose_recovery(b, &p) : NULL;
+
+	if (!line)
+		return false;
+	const uint64_t index = gn_rand_below(random, s->n_targets);
+	const uint32_t member = s->targets[index];
+	const uint32_t peer =
+		s->targets[(index + 1 + gn_rand_below(random, s->n_targets - 1)) % s->n_targets];
+	const gn_dur length = GN_MIN(gn_space_time_scale(s) / GN_MSEC * GN_MSEC, s->longest);
+	const bool pauses = !(s->kinds & 1u << GN_DRAWN_SLOW_DISK) || gn_one_in(random, 4);
+	const struct gn_drawn_fault outage = { GN_DRAWN_PARTITION, s->steady + gn_up_to(random, length / 2),
+					       length, .targets = { 1, { member } } };
+	struct gn_drawn_fault stall = { pauses ? GN_DRAWN_PAUSE : GN_DRAWN_SLOW_DISK, outage.at + length,
+					length, .targets = outage.targets };
+
+	stall.severity = gn_kind_severities(stall.kind) - 1;
+	stall.when = (struct gn_drawn_trigger){ GN_ON_OUTPUT, 1, .has_node = true, .node = member,
+						.within_ms = (uint32_t)(length / GN_MSEC) };
+	strcpy(stall.when.pattern, line->pattern);
+	ret->faults.n = 0;
+	if (!try_append(&p, &outage, outage.at) || !try_append(&p, &stall, stall.at))
+		return false;
+	if (s->kinds & 1u << GN_DRAWN_OPERATION && !gn_one_in(random, 4))
+		try_operation(&p, peer, stall.at);
+	gn_faults_sort(&ret->faults);
+	return true;
 }

@@ -34,11 +34,12 @@ static const struct strategy turns[] = {
 	{ gn_crash_points_draw, true },
 	{ gn_behaviors_steer, true },
 	{ gn_crash_points_draw, true },
+	{ gn_behaviors_stall_catch_up, true },
 	{ gn_behaviors_steer, true },
 	{ vary_openings, false },
+	{ gn_behaviors_stall_catch_up, true },
 	{ gn_behaviors_steer, true },
 	{ draw_at_random, false },
-	{ gn_behaviors_steer, true },
 };
 
 /* The opening scenarios have the numbers from 1 on. */

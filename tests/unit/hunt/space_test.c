@@ -733,6 +733,37 @@ static void each_member_crashes_once_while_it_catches_up(void **state GN_UNUSED)
 	assert_int_equal(__builtin_popcount(members), 3);
 }
 
+static void a_member_stalls_when_it_has_caught_up(void **state GN_UNUSED)
+{
+	SPACE(f, ROLES("") "\noperations: [{name: demote, node: r, run: x, undo: y}]\n");
+	GN_CLEANUP(gn_behaviors_done) struct gn_behaviors b = { .n = 0 };
+	const struct gn_sighting lines[] = {
+		{ GN_FEEDBACK_OUTPUT, "follower", "compacted", "compacted", 1, 0, GN_SEC, true },
+		{ GN_FEEDBACK_OUTPUT, "candidate", "compacted", "compacted", 1, 0, GN_SEC, true },
+		{ GN_FEEDBACK_OUTPUT, "follower", "timed out", "timed out", 1, 0, GN_SEC, false },
+		{ GN_FEEDBACK_OUTPUT, "follower", "installed", "installed", 1, 0, GN_SEC, true },
+	};
+	struct gn_kept_run run = { 0 };
+	int operations = 0;
+
+	for (size_t i = 0; i < GN_ARRAY_LEN(lines); i++) {
+		assert_false(gn_behaviors_stall_catch_up(&b, f.s, &f.random, &run));
+		observe(&f, &b, &run, lines[i]);
+	}
+	for (int i = 0; i < 40; i++) {
+		assert_true(gn_behaviors_stall_catch_up(&b, f.s, &f.random, &run));
+		const struct gn_drawn_fault *outage = run.faults.all, *stall = outage + run.faults.n - 1;
+
+		assert_loads(&f, &run.faults);
+		assert_string_equal(stall->when.pattern, "installed");
+		assert_int_equal(stall->at, outage->at + outage->duration);
+		assert_int_equal(stall->targets.all[0], outage->targets.all[0]);
+		operations += outage[1].kind == GN_DRAWN_OPERATION &&
+			      outage[1].targets.all[0] != outage->targets.all[0];
+	}
+	assert_in_range(operations, 24, 37);
+}
+
 static void half_of_the_steered_runs_add_no_restart(void **state GN_UNUSED)
 {
 	SPACE(f, ROLES("kinds: [kill, clock]"));
@@ -838,6 +869,7 @@ int main(void)
 		cmocka_unit_test(crash_points_cover_a_first_start),
 		cmocka_unit_test(a_node_crashes_again_soon_after_its_recovery),
 		cmocka_unit_test(each_member_crashes_once_while_it_catches_up),
+		cmocka_unit_test(a_member_stalls_when_it_has_caught_up),
 		cmocka_unit_test(half_of_the_steered_runs_add_no_restart),
 		cmocka_unit_test(steering_prefers_the_conclusion_of_a_rare_step),
 		cmocka_unit_test(a_damaged_corpus_leads_to_valid_runs),
