@@ -137,6 +137,12 @@ static const char *unread_assertion(const struct evidence *e)
 	return NULL;
 }
 
+static bool may_miss_violation(const struct evidence *e)
+{
+	return unread_assertion(e) ||
+	       (e->s->assertion == GN_NONE && gn_run_meta_is(e->db, "violated_assertion", NULL));
+}
+
 static bool has_assertions(const struct evidence *e)
 {
 	return unread_assertion(e) || gn_db_number(e->db, "SELECT 1 FROM assertion", GN_NO_ARGS);
@@ -221,7 +227,7 @@ static struct gn_trial_notes take_notes(const struct evidence *e, bool is_valid)
 					.deposing = (uint32_t)gn_db_number(e->db, deposing, own_entries),
 					.digest = strtoull(digest, NULL, 10),
 					.is_invalid = !is_valid,
-					.has_unread_assertion = unread_assertion(e),
+					.has_unread_assertion = may_miss_violation(e),
 					.is_strained =
 						!is_valid || gn_db_number(e->db, strained, GN_NO_ARGS) };
 }

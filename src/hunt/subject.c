@@ -321,7 +321,8 @@ static bool has_undo(const struct gn_topology *t)
 	return false;
 }
 
-/* Assertions come last, so that a worker of an older version gives the checks the same indexes. */
+/* Assertions come last, so that a worker of an older version gives the checks the same indexes. If the checks
+ * leave no room for that property, outcome.c treats a violation like an assertion that it could not read. */
 static int list_properties(struct gn_subject *s, struct gn_err *err)
 {
 	static const struct gn_property crash = { "crash", "no program crashes", .is_eventual = false },
@@ -332,20 +333,21 @@ static int list_properties(struct gn_subject *s, struct gn_err *err)
 					assertion = { "assertion", "no assertion is violated",
 						      .is_eventual = false };
 	const struct gn_topology *t = s->topology;
-	const bool may_assert = gn_has_programs(t);
 
 	s->crash = s->retest.ignores_crashes ? GN_NONE : add_property(s, crash);
 	s->command = t->n_commands ? add_property(s, command) : GN_NONE;
 	s->undo = has_undo(t) ? add_property(s, undo) : GN_NONE;
 	s->first_check = s->n_properties;
-	if (s->first_check + t->n_checks + may_assert > GN_PROPERTIES_MAX)
+	if (s->first_check + t->n_checks > GN_PROPERTIES_MAX)
 		return gn_fail(err, -EINVAL,
 			       "a hunt can judge at most %d properties, but this topology has %u with the "
 			       "default ones; remove some of its checks",
-			       GN_PROPERTIES_MAX, s->first_check + t->n_checks + may_assert);
+			       GN_PROPERTIES_MAX, s->first_check + t->n_checks);
 	for (uint32_t i = 0; i < t->n_checks; i++)
 		add_property(s, property_of(&t->checks[i]));
-	s->assertion = may_assert ? add_property(s, assertion) : GN_NONE;
+	const bool judges_assertions = gn_has_programs(t) && s->n_properties < GN_PROPERTIES_MAX;
+
+	s->assertion = judges_assertions ? add_property(s, assertion) : GN_NONE;
 	return 0;
 }
 

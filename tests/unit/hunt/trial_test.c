@@ -170,6 +170,20 @@ static void too_many_checks_are_refused(void **state GN_UNUSED)
 	assert_non_null(strstr(err.text, "at most 64 properties"));
 }
 
+static void assertions_leave_room_for_the_checks(void **state GN_UNUSED)
+{
+	char text[4096] = SERVICE "duration: 5s\nchecks:\n";
+
+	for (int i = 0; i < GN_PROPERTIES_MAX - 2; i++) /* two properties are defaults */
+		strcat(text, "- {max_outage: 1s}\n");
+	struct gn_subject *s = try_subject(text, (struct gn_subject_options){ .live = true });
+
+	assert_string_equal(s ? "" : err.text, "");
+	assert_int_equal(s->n_properties, GN_PROPERTIES_MAX);
+	assert_int_equal(s->assertion, GN_NONE);
+	gn_subject_free(s);
+}
+
 static void the_text_ends_with_the_faults(void **state GN_UNUSED)
 {
 	struct gn_subject *s =
@@ -277,6 +291,7 @@ int main(void)
 		cmocka_unit_test(only_clients_that_last_must_recover),
 		cmocka_unit_test(faults_cannot_add_checks),
 		cmocka_unit_test(too_many_checks_are_refused),
+		cmocka_unit_test(assertions_leave_room_for_the_checks),
 		cmocka_unit_test(the_text_ends_with_the_faults),
 		cmocka_unit_test(paths_stay_in_the_root_of_a_worker),
 		cmocka_unit_test(the_hash_covers_seed_and_metric),
