@@ -36,6 +36,7 @@ endif
 paren := (
 PLUGIN_API = $(shell sed -nE '/^static/d; s/^[a-z][a-z0-9_ ]* \**(gn_[a-z0-9_]+)\$(paren).*/\1/p' \
 	include/gossipnet/protocol.h)
+PLUGIN_EXPORTS = $(foreach f,$(PLUGIN_API),-Wl,-u,$(f) -Wl,--export-dynamic-symbol=$(f))
 
 all: $(BIN)
 
@@ -43,11 +44,12 @@ all: $(BIN)
 # thus together, shortens the start of a large network.
 NODE_START := $(filter $(patsubst %,$(B)/src/%.o,util/spawn util/privileges live/process/processes \
 	live/process/cgroups live/node/shared live/node/event_table live/node/socket live/node/ipc_socket \
-	live/node/addresses live/node/gossip/process live/node/gossip/loop proto/core/% proto/push%),$(OBJ))
+	live/node/addresses live/node/gossip/process live/node/gossip/loop live/node/gossip/steps \
+	live/node/gossip/socket_server proto/core/% proto/push%),$(OBJ))
 
 $(BIN): $(NODE_START) $(LIB)
 	$(call say,LD,$@)
-	$(Q)$(LINK) $(foreach f,$(PLUGIN_API),-Wl,-u,$(f) -Wl,--export-dynamic-symbol=$(f)) $^ $(PKG_LIBS) $(LDLIBS)
+	$(Q)$(LINK) $(PLUGIN_EXPORTS) $^ $(PKG_LIBS) $(LDLIBS)
 	$(if $(MISSING),@echo "  built without $(MISSING)")
 
 $(LIB): $(OBJ) $(B)/objects

@@ -14,6 +14,7 @@ FAST_LINKER := $(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo
 $(B)/tests/%.o: FLAGS += -Itests
 $(UNIT): LDLIBS += -lcmocka
 $(B)/tests/tools/load_modules: LDLIBS += -lkmod
+$(B)/tests/tools/gossipnet_shared: LDLIBS += -Wl,--wrap=gn_planning_gossip $(PLUGIN_EXPORTS)
 $(B)/tests/sim/properties: $(B)/tests/sim/scenario.o
 $(B)/tests/sim/reference: $(REFERENCE_OBJ)
 $(B)/tests/reference/reference: $(B)/tests/reference/main.o $(REFERENCE_OBJ)
@@ -40,11 +41,15 @@ TESTS_gate := $(patsubst %,tests/net/%.py,compose-as-docker image-layers key-eff
 		explain faults-hold gaps informed interrupt lifecycle machine-etc networks ports power-loss read-back restarts \
 		rootless selectors separation states uplinks verdicts workloads) \
 	tests/remote/shell.sh tests/web/report.py
+# These tests of faults and protocols run twice. As NAME@shared, their nodes share gossip processes.
+BOTH_WAYS := $(patsubst %,tests/net/%.sh,agree api beliefs capture eventually hostile interrupt kill members \
+	overlay power-loss random-faults schedule seeds shaping streams top) tests/remote/distributed-faults.sh
+shared = $(addsuffix @shared,$(filter tests/$(1)/%,$(BOTH_WAYS)))
 TESTS_check  := $(MODELS) $(call scripts,tests/cli) $(UNIT) $(MAIN_NET_TESTS)
 TESTS_unit   := $(UNIT)
-TESTS_net    := $(filter-out $(MAIN_NET_TESTS),$(call scripts,tests/net))
+TESTS_net    := $(filter-out $(MAIN_NET_TESTS),$(call scripts,tests/net)) $(call shared,net)
 TESTS_web    := $(call scripts,tests/web)
-TESTS_remote := $(call scripts,tests/remote)
+TESTS_remote := $(call scripts,tests/remote) $(call shared,remote)
 TESTS_packaging := $(call scripts,tests/packaging)
 TESTS_interop := $(call scripts,tests/interop)
 TESTS_virtual := $(call scripts,tests/virtual)
@@ -54,7 +59,8 @@ TESTS_rest := $(filter-out $(TESTS_gate),$(foreach t,$(TIERS),$(TESTS_$(t))))
 
 # Install the packages of the tiers $(1) and $(2), build, and run the tests of the tiers $(1), or those in
 # TESTS. A C test may be named by its source file.
-selected = $(patsubst %.c,$(B)/%,$(or $(wildcard $(TESTS)),$(TESTS),$(foreach t,$(1),$(TESTS_$(t)))))
+selected = $(patsubst %.c,$(B)/%,$(or $(foreach t,$(TESTS),$(or $(wildcard $(t)),$(t))),\
+	$(foreach t,$(1),$(TESTS_$(t)))))
 run_tests = $(call install_packages,build check $(1) $(2)) || exit; trap : INT TERM HUP; \
 	$(if $(TESTS),,$(if $(LEFT_OUT),echo "Without ../shared the tiers do not include $(LEFT_OUT).";)) \
 	$(call submake,test-programs PROGRAMS="$(filter $(B)/%,$(call selected,$(1)))") && \

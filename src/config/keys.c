@@ -32,6 +32,7 @@ const char *const gn_overlay_names[] = {
 };
 static const char *const distributions[] = { GN_UNIFORM,     "normal",	     "pareto",
 					     "paretonormal", "experimental", NULL };
+static const char *const process_modes[] = { "separate", "shared", NULL };
 static const char *const orders[] = { "free", "kept", NULL };
 static const char *const queues[] = { "tail-drop", "codel", NULL };
 static const char *const graphs[] = {
@@ -609,6 +610,8 @@ static const struct gn_key gossip_keys[] = {
 	{ "congestion_control", "congestion control algorithm of the TCP streams between members", GN_TYPE_CHOICE,
 	  FIELD(gn_raw_gossip, congestion_control), .choices = gn_congestion_control_names, .value = "cubic", .shadowable = true,
 	  .synonyms = "cc cca congestion tcp_congestion_control" },
+	{ "processes", "whether each gossiping node has a process of its own, or the nodes share about one process per CPU",
+	  GN_TYPE_CHOICE, FIELD(gn_raw_gossip, processes), .choices = process_modes, .value = "separate", .shadowable = true },
 	{ "spare_events",
 	  "number of events that programs and users can publish at run time, in addition to those in the file",
 	  GN_TYPE_UINT, FIELD(gn_raw_gossip, spare_events), .max = 100000,

@@ -259,7 +259,7 @@ struct gn_raw_forget {
 struct gn_raw_gossip {
 	struct gn_raw raw;
 	struct gn_field on, protocol, fanout, period, clock, forget, port, spare_events, join,
-		congestion_control;
+		congestion_control, processes;
 	/* Overlay parameters. The overlay planner reports those that are missing or do not apply. The
 	 * degree and the exponent are in millionths. */
 	struct gn_field overlay, memory, degree, probability, edges, rewire, exponent, rows, file;

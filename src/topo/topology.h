@@ -120,6 +120,7 @@ struct gn_gossip {
 	bool avoid_last;			  /* `memory:`; see struct gn_cluster */
 	enum gn_overlay overlay;
 	enum gn_congestion_control congestion_control;
+	bool shares_processes; /* `processes: shared`; see live/process/pool.h */
 	/* The members are user programs that report the events they receive, and no gossip process runs. */
 	bool by_programs;
 	bool maelstrom;	       /* all member programs use the Maelstrom protocol */

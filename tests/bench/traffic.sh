@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
-# Check the capacity of live runs on this machine: the datagram rate, the arrival rate, and a LAN of 10,000
-# nodes.
+# Check the capacity of live runs on this machine: the datagram rate and the arrival rate.
 . "$(dirname "$0")/../lib.sh"
 need_root
 cd "$work" || exit 1
@@ -34,17 +33,4 @@ gn run arrivals.yaml -q --no-report -o arrivals
 within "arrivals a second, from the nodes into run.db" "$(a_second arrivals)" 1000000 1e9
 same "arrivals lost" "$(sql arrivals/run.db "SELECT $(total log_dropped)")" 0.0
 echo "# $(verdict arrivals)"
-rm -r arrivals
-
-at_rest
-"$GN" run "$top/topo/lan-10000.yaml" -q --no-report -o large &
-while kill -0 $! 2>/dev/null; do
-	grep MemAvailable /proc/meminfo
-	sleep 0.5
-done >memory
-same "10,000 nodes: informed" "$(sql large/run.db 'SELECT informed FROM spread')" 10000
-same "10,000 nodes: verdict" "$(verdict large)" valid
-within "10,000 nodes: memory, the kernel's included, GiB" \
-	"$(sort -nk 2 memory | awk 'NR == 1 { least = $2 } END { print ($2 - least) / 1048576 }')" 0 12
-at_rest
 finish

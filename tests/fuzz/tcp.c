@@ -4,6 +4,8 @@
  * stream is cut. The first byte of the input selects the size of the first piece, and the rest is the
  * stream. A message that starts with an odd byte is echoed.
  */
+#include <poll.h>
+
 #include "live/node/addresses.c"
 #include "live/node/gossip/tcp.c"
 #include "live/node/gossip/tcp_socket.c"
@@ -11,6 +13,12 @@
 enum { PEER = 1, STREAM_MAX = 1 << 15 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* No connection is opened from this end. */
+int gn_member_socket(uint32_t member GN_UNUSED, int type GN_UNUSED)
+{
+	abort();
+}
 
 struct reader {
 	struct gn_tcp *tcp;
@@ -68,13 +76,10 @@ static void on_failed(void *context GN_UNUSED)
 static void serve(struct reader *r)
 {
 	for (;;) {
-		struct pollfd fds[GN_TCP_FDS_MAX];
-		gn_time wake = GN_NEVER;
-		const unsigned n = gn_tcp_prepare_poll(r->tcp, fds, &wake);
-
-		if (poll(fds, n, 0) == 0)
+		gn_tcp_update(r->tcp, 0);
+		if (poll(&(struct pollfd){ .fd = gn_tcp_fd(r->tcp), .events = POLLIN }, 1, 0) == 0)
 			return;
-		gn_tcp_dispatch(r->tcp, &r->callbacks, fds, n, 0);
+		gn_tcp_dispatch(r->tcp, &r->callbacks, 0);
 	}
 }
 
@@ -88,6 +93,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	r.callbacks = (struct gn_tcp_callbacks){ &r, on_sent, on_received, on_malformed, on_failed };
 	require(r.tcp && socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends) == 0);
 	r.tcp->listener = -1;
+	r.tcp->epoll = epoll_create1(EPOLL_CLOEXEC);
 	require(add(r.tcp, &ends[0], PEER, true, 0));
 	for (size_t at = 1, piece = 1u + data[0]; at < size && r.tcp->n; at += piece, piece *= 2) {
 		require(send(ends[1], data + at, GN_MIN(piece, size - at), MSG_NOSIGNAL) > 0);

@@ -391,7 +391,11 @@ def main():
         refused = key in SIMULATOR_ONLY and refused_live(topology(key, *SIMULATOR_ONLY[key]))
         print(f"{'ok' if refused else 'not ok'} - {key}: refused by a live run")
         failed |= not refused
-    tried = UNTRIED | {case[0] for case in CASES}
+    # The simulator runs all nodes in one process, whichever way a live run would.
+    same = simulate(topology("gossip.processes", GOSSIP, "shared")) == simulate(topology("", GOSSIP, None))
+    print(f"{'ok' if same else 'not ok'} - gossip.processes: changes nothing")
+    failed |= not same
+    tried = UNTRIED | {"gossip.processes"} | {case[0] for case in CASES}
     missing = [key for key in keys if not any((t + ".").startswith(key + ".") for t in tried)]
     print(f"not ok - keys without a case: {missing}" if missing else f"ok - all {len(keys)} keys have a case")
     return failed or bool(missing)

@@ -76,7 +76,8 @@ uint64_t gn_capacity_stream_memory(const struct gn_topology *t)
 
 static struct needs needs_of(const struct gn_topology *t)
 {
-	struct needs n = { .namespaces = SPARE, .processes = SPARE };
+	const uint64_t shared = t->gossip.shares_processes ? (uint64_t)sysconf(_SC_NPROCESSORS_ONLN) : 0;
+	struct needs n = { .namespaces = SPARE + shared, .processes = SPARE + shared };
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
 		const struct gn_program *program = t->nodes[v].program;
@@ -85,7 +86,8 @@ static struct needs needs_of(const struct gn_topology *t)
 			continue;
 		n.nodes++;
 		n.namespaces += !gn_bridges(t->nodes[v].kind);
-		n.processes += (uint64_t)gn_gossips(t, v) + (program != NULL);
+		n.processes += (uint64_t)(gn_gossips(t, v) && (program || !t->gossip.shares_processes)) +
+			       (program != NULL);
 		n.programs += program != NULL;
 		n.containers += program && program->container;
 	}

@@ -22,7 +22,7 @@ static int join_limits(struct gn_live_faults *c, uint32_t node, struct gn_err *e
 	int r = 0;
 
 	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)
-		r = gn_cgroups_join(c->o.cgroups, name_of(c, node), p->pid, err);
+		r = p->is_shared ? 0 : gn_cgroups_join(c->o.cgroups, name_of(c, node), p->pid, err);
 	return r;
 }
 
@@ -90,6 +90,10 @@ static int limit(struct gn_live_faults *c, const struct gn_action *a, uint32_t n
 		row->note = GN_NO_CGROUPS;
 		gn_store_node_stat(c->o.store, node,
 				   of == GN_CGROUP_CPU ? "cpu_limit_skipped" : "memory_limit_skipped", 1);
+		return 0;
+	}
+	if (c->o.nodes->processes[node].is_shared) { /* only a manual action can name such a node */
+		row->note = "it shares its process; set gossip.processes to separate";
 		return 0;
 	}
 	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)

@@ -47,6 +47,20 @@ static const char load_remedy[] = "repeat the run when the machine has less othe
 static const char affinity_remedy[] = "widen the run's CPU affinity mask or cpuset";
 static const char quota_remedy[] = "raise the CPU quota of the container or service";
 
+/* Many gossip processes spend most of their CPU time on context switches. */
+void gn_fidelity_advise(const struct gn_topology *t, struct gn_measures *measures)
+{
+	static const enum gn_measure_id overloads[] = { GN_MEASURE_CPU_SATURATED, GN_MEASURE_GUEST_SATURATED,
+							GN_MEASURE_CPU_WAIT, GN_MEASURE_TIMER_LATENESS_P99,
+							GN_MEASURE_TIMER_LATENESS_NODE };
+	enum { MANY = 100 };
+
+	if (t->gossip.n_members < MANY || t->gossip.by_programs || t->gossip.shares_processes)
+		return;
+	for (size_t i = 0; i < GN_ARRAY_LEN(overloads); i++)
+		measures->of[overloads[i]].remedy = "set gossip.processes to shared";
+}
+
 void gn_fidelity_begin(struct gn_fidelity_monitor *w, const struct gn_nodes *nodes, bool in_guest)
 {
 	const struct gn_topology *t = nodes->topology;

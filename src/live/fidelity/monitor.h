@@ -47,3 +47,6 @@ void gn_fidelity_end(struct gn_fidelity_monitor *w, const struct gn_cpu_stats *m
 /* Judge @measures. Write them to the table `fidelity`, and the verdict and its reason to `meta`. */
 void gn_fidelity_write(const struct gn_measures *measures, struct gn_store *store,
 		       struct gn_fidelity_verdict *ret);
+
+/* Name the key `gossip.processes` as the remedy of an overload, if that key would help. */
+void gn_fidelity_advise(const struct gn_topology *t, struct gn_measures *measures);

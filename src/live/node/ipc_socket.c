@@ -30,18 +30,6 @@ int gn_ipc_request(int fd, const struct gn_ipc_message *m, const void *data, siz
 
 /* ---- the gossip process's end ---- */
 
-int gn_ipc_open(struct gn_ipc *d, struct gn_err *err)
-{
-	const int on = 1;
-
-	d->fd = gn_socket_open();
-	if (d->fd >= 0)
-		setsockopt(d->fd, SOL_SOCKET, SO_TIMESTAMPNS, &on, sizeof(on));
-	return d->fd < 0 ? gn_fail(err, d->fd, "cannot create the gossip process's IPC socket: %s",
-				   strerror(-d->fd))
-			 : 0;
-}
-
 int gn_ipc_bind(struct gn_ipc *d, const struct gn_topology *t, uint32_t node, struct gn_err *err)
 {
 	const struct sockaddr_in here = gn_socket_address(t->nodes[node].ip, gn_ipc_port(t));

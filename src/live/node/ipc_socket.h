@@ -52,7 +52,7 @@ int gn_ipc_request(int fd, const struct gn_ipc_message *m, const void *data, siz
 
 struct gn_ipc {
 	uint32_t ip;		    /* the node's address */
-	int fd;			    /* non-blocking; -1 if not open */
+	int fd;			    /* non-blocking, with receive timestamps */
 	struct sockaddr_in program; /* the supervisor's address; sin_family is 0 before its HELLO */
 	/* The node has a user program, so messages for it are buffered until its supervisor sends
 	 * GN_IPC_HELLO. */
@@ -68,7 +68,6 @@ struct gn_ipc {
 	size_t gossip_size, size; /* lengths of the gossip and of the payload */
 };
 
-int gn_ipc_open(struct gn_ipc *d, struct gn_err *err);
 int gn_ipc_bind(struct gn_ipc *d, const struct gn_topology *t, uint32_t node, struct gn_err *err);
 
 /* Read one datagram into @d. Return: 1 for a message from the local supervisor or for data from another node;

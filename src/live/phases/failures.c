@@ -65,10 +65,11 @@ static void report_daemons(struct emulation *e)
 int gn_emulation_next_death(struct emulation *e, uint32_t *ret_member, struct gn_err *why)
 {
 	report_daemons(e);
-	const int node = e->signals.child ? gn_nodes_reap(&e->nodes, ret_member, why) : -1;
+	/* A node in a shared process ends without a signal. */
+	const int node = e->signals.child || e->nodes.pool ? gn_nodes_reap(&e->nodes, ret_member, why) : -1;
 
 	e->signals.child = node >= 0;
-	if (node >= 0)
+	if (node >= 0 && *why->text)
 		e->outcome.failed_node = (uint32_t)node;
 	return node;
 }
@@ -77,10 +78,14 @@ void gn_emulation_lose_node(struct emulation *e, struct gn_death_message *d)
 {
 	const int64_t t = (int64_t)(d->t - e->start);
 
-	e->outcome.failed_node = d->node;
-	gn_emulation_count_lost(e, d->node);
 	gn_collector_ended(&e->collector, d->member, t, true);
 	gn_belief_log_exited(e->collector.beliefs, (gn_time)GN_MAX(t, (int64_t)0), d->member);
+	if (!*d->why.text) { /* it has died with a shared process, for which another node is to blame */
+		e->lost.value++;
+		return;
+	}
+	e->outcome.failed_node = d->node;
+	gn_emulation_count_lost(e, d->node);
 	gn_dependencies_lose(e->dependencies, d->node, &d->why);
 	gn_emulation_fail(e, GN_FAILURE_CRASH, d->why.text);
 	gn_dependencies_update(e->dependencies);

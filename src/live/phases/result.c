@@ -57,6 +57,8 @@ static void write_first_meta(struct emulation *e)
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(rows); i++)
 		gn_store_meta(e->store, rows[i][0], rows[i][1]);
+	if (e->t->gossip.shares_processes)
+		gn_store_meta(e->store, "gossip_processes", "shared");
 }
 
 int gn_emulation_open_result(struct emulation *e, struct gn_err *err)
@@ -185,6 +187,7 @@ int gn_emulation_close_result(struct emulation *e, struct gn_err *err)
 	if (r == 0) {
 		gn_dependencies_write(e->dependencies, e->store, e->start);
 		write_losses(e);
+		gn_fidelity_advise(e->t, &e->measures);
 		gn_fidelity_write(&e->measures, e->store, &e->outcome.verdict);
 		write_gaps(e);
 		r = GN_FEATURES_TRY(e->o->features, write, err);

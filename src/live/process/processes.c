@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 
 #include "live/node/enter.h"
-#include "live/node/gossip/process.h"
 #include "live/node/program/process.h"
+#include "live/process/pool.h"
 #include "util/fd_passing.h"
 #include "util/printable.h"
 #include "util/priority.h"
@@ -23,8 +23,10 @@ static const struct gn_process_type *const process_types[GN_PROCESS_TYPES_MAX] =
 										   &gn_program_process };
 
 /* The first process leads the group. If all members have exited, a new group is created. */
-static void join_group(struct gn_nodes *n, pid_t pid)
+static void join_group(void *nodes, pid_t pid)
 {
+	struct gn_nodes *n = nodes;
+
 	if (!n->group || setpgid(pid, n->group) < 0)
 		setpgid(pid, pid);
 	n->group = getpgid(pid);
@@ -93,13 +95,32 @@ static void hasten_exit(const struct gn_node_process *p)
 
 /* ---- fault injection ---- */
 
+#define ORDER_TIMEOUT (500 * GN_MSEC)
+
 static bool runs(const struct gn_node_process *p)
 {
 	return p->pid && !p->ending;
 }
 
-static void send_signal(const struct gn_nodes *n, const struct gn_node_process *p, uint32_t node, int signal)
+/* Return the state into which @signal would put a process of the node's own. A stopped process handles
+ * SIGTERM only when it continues. */
+static enum gn_ordered_state state_after(const struct gn_node_process *p, int signal)
 {
+	if (signal == SIGKILL)
+		return GN_ORDER_KILLED;
+	if (signal == SIGSTOP || (signal == SIGTERM && p->paused))
+		return GN_ORDER_PAUSED;
+	return signal == SIGTERM || p->ending ? GN_ORDER_LEFT : GN_ORDER_RUNNING;
+}
+
+static void send_signal(const struct gn_nodes *n, struct gn_node_process *p, uint32_t node, int signal)
+{
+	if (p->is_shared) {
+		p->type->signal(p->common, node, 0, signal);
+		p->signaled = gn_now();
+		gn_pool_order(n->pool, node, p->generation, state_after(p, signal));
+		return;
+	}
 	if (n->before_signal && p->type->own_pids)
 		n->before_signal(n->context, node, signal);
 	p->type->signal(p->common, node, p->pid, signal);
@@ -211,14 +232,24 @@ bool gn_nodes_has_supervisor(const struct gn_nodes *n, uint32_t node)
 	return pid && (waitid(P_PID, (id_t)pid, &exited, WEXITED | WNOHANG | WNOWAIT) || !exited.si_pid);
 }
 
+/* A shared process that hangs cannot end a node. It obeys a later order correctly nevertheless. */
+static bool has_finished(const struct gn_nodes *n, uint32_t node, const struct gn_node_process *p)
+{
+	if (!p->is_shared)
+		return waitpid(p->pid, NULL, WNOHANG) == p->pid;
+	return gn_pool_has_ended(n->pool, node, p->generation) ||
+	       (!p->paused && gn_now() > p->signaled + ORDER_TIMEOUT);
+}
+
 static void finish(struct gn_nodes *n, uint32_t node, struct gn_node_process *p)
 {
 	const gn_time deadline = gn_now() + 20 * GN_MSEC;
 	bool killed = false;
 
-	while (p->pid && waitpid(p->pid, NULL, WNOHANG) != p->pid) {
+	while (p->pid && !has_finished(n, node, p)) {
 		if (!killed && (p->paused || gn_now() > deadline)) {
 			send_signal(n, p, node, SIGKILL);
+			p->paused = false;
 			killed = true;
 		}
 		poll(NULL, 0, 1);
@@ -239,6 +270,10 @@ int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network 
 
 	if (!p->type || p->pid || p->standby || !p->type->begin)
 		return 0;
+	if (p->is_shared) {
+		gn_pool_order(n->pool, node, p->generation + 1, GN_ORDER_STANDBY);
+		return 0;
+	}
 	pid_t pid = fork_process(n, node, p, true, net, err);
 
 	if (pid < 0)
@@ -255,10 +290,14 @@ static int restart(struct gn_nodes *n, uint32_t node, struct gn_node_process *p,
 	p->restarted = born;
 	if (p->type->begin)
 		p->type->begin(p->common, node, p->generation, born);
-	const pid_t pid = p->standby ? p->standby : fork_process(n, node, p, false, net, err);
+	p->is_shared = p->is_shared && gn_pool_pid_of(n->pool, node);
+	const pid_t pid = p->is_shared ? gn_pool_pid_of(n->pool, node)
+				       : p->standby ?: fork_process(n, node, p, false, net, err);
 
 	if (pid < 0)
 		return pid;
+	if (p->is_shared)
+		gn_pool_order(n->pool, node, p->generation, GN_ORDER_RUNNING);
 	n->alive++;
 	n->standbys -= p->standby != 0;
 	n->absent -= p->absent;
@@ -288,14 +327,14 @@ struct reply {
 	pid_t pid; /* or -errno */
 };
 
-/* Return the process of this type that runs in @node from the start, or NULL. */
+/* Return the process of this type that a fork server starts in @node, or NULL. */
 static struct gn_node_process *process_in(const struct gn_nodes *n, uint32_t node, size_t type)
 {
 	struct gn_node_process *p = &n->processes[node];
 
 	while (p && p->type != process_types[type])
 		p = p->beside;
-	return p && !p->absent ? p : NULL;
+	return p && !p->absent && !p->is_shared ? p : NULL;
 }
 
 /* ---- in the fork server ---- */
@@ -368,6 +407,8 @@ int gn_fork_servers_open(struct gn_nodes *n, struct gn_err *err)
 	if (pipe2(ready, O_CLOEXEC | O_NONBLOCK) < 0)
 		return gn_fail(err, -errno, "cannot create a pipe: %m");
 	n->ready_fd = ready[0];
+	if (n->pool)
+		r = gn_pool_spawn(n->pool, ready[1], join_group, n, err);
 	for (size_t type = 0; r == 0 && process_types[type]; type++) {
 		find_next(n, type, 0);
 		if (n->fork_servers[type].next < n->topology->n_nodes)
@@ -437,10 +478,32 @@ static void fork_servers_close(struct gn_nodes *n)
 	}
 }
 
+static int add_to_pool(struct gn_nodes *n, const struct gn_network *net, uint32_t end, struct gn_err *err)
+{
+	for (; n->pool && n->next_shared < end; n->next_shared++) {
+		const uint32_t node = n->next_shared;
+
+		if (!n->processes[node].is_shared)
+			continue;
+		const pid_t pid = gn_pool_pid_of(n->pool, node);
+		const int r = pid ? gn_pool_add(n->pool, node, gn_network_netns(net, node)) : -ECHILD;
+
+		if (r == -EAGAIN)
+			break;
+		if (r < 0)
+			return gn_fail(err, r, "node %s: cannot pass it to a shared gossip process: %s",
+				       n->topology->nodes[node].name,
+				       pid ? strerror(-r) : "that process has died");
+		n->processes[node].pid = pid;
+		n->alive++;
+	}
+	return 0;
+}
+
 int gn_nodes_start(struct gn_nodes *n, const struct gn_network *net, uint32_t wired, struct gn_err *err)
 {
 	const uint32_t end = GN_MIN(wired, n->topology->n_nodes);
-	int r = 0;
+	int r = add_to_pool(n, net, end, err);
 
 	for (size_t type = 0; r == 0 && process_types[type]; type++)
 		if (wired == GN_NONE || process_types[type]->waits_for_go)
@@ -499,6 +562,7 @@ static void add_process(struct gn_nodes *n, uint32_t node, const struct gn_proce
 		.common = common,
 		.member = type->own_pids == g->by_programs ? n->topology->nodes[node].member : GN_NONE,
 		.absent = starts_later(n, node),
+		.is_shared = gn_pool_size_of(n->pool, node),
 		.mounts = -1,
 	};
 	n->total += !p->absent && p == first;
@@ -517,6 +581,8 @@ static int assign(struct gn_nodes *n, const char *dir, const struct gn_environme
 		const struct gn_process_type *type = process_types[i];
 
 		r = type->open(&setting, &n->common[i], err);
+		if (r == 0 && type == &gn_gossip_process)
+			n->pool = gn_pool_new(n->common[i], environment);
 		for (uint32_t node = 0; r == 0 && node < n->topology->n_nodes; node++)
 			if (type->runs_in(n->topology, node) &&
 			    (gn_is_local(n->topology, node) || gn_is_coordinator(n->topology)))
@@ -630,16 +696,70 @@ static bool record_exit(struct gn_nodes *n, uint32_t node, struct gn_node_proces
 	return count_exit(n, p);
 }
 
+static void describe_shared_death(struct gn_nodes *n, uint32_t node, struct gn_err *err)
+{
+	const struct gn_node_process *p = &n->processes[node];
+	const uint32_t others = gn_pool_size_of(n->pool, node) - 1;
+	struct gn_err why;
+
+	if (gn_pool_pid_of(n->pool, node)) { /* only this node has failed */
+		describe_death(n, node, p, 0, err);
+	} else if (n->search.status < 0) {
+		*err->text = '\0';
+	} else {
+		describe_death(n, node, p, n->search.status, &why);
+		gn_fail(err, -ECHILD, others ? "%s; that process also served %u other node%s" : "%s",
+			why.text, others, others == 1 ? "" : "s");
+		n->search.status = -1;
+	}
+}
+
+/* Continue the search for nodes of the pool that have ended. Return: as gn_nodes_reap(). */
+static int reap_shared(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
+{
+	if (n->pool && gn_pool_has_news(n->pool))
+		n->search.left = n->topology->n_nodes;
+	while (n->search.left) {
+		const uint32_t node = n->search.next;
+		struct gn_node_process *p = &n->processes[node];
+
+		n->search.next = (node + 1) % n->topology->n_nodes;
+		n->search.left--;
+		if (!p->is_shared || !p->pid || !gn_pool_has_ended(n->pool, node, p->generation) ||
+		    count_exit(n, p))
+			continue;
+		if (err)
+			describe_shared_death(n, node, err);
+		*ret_member = p->member;
+		return (int)node;
+	}
+	return -1;
+}
+
+/* Return whether @pid was a shared process. The search then begins with the node that is to blame. */
+static bool is_shared_process(struct gn_nodes *n, pid_t pid, int status)
+{
+	const uint32_t node = n->pool ? gn_pool_record_exit(n->pool, pid) : GN_NONE;
+
+	if (node != GN_NONE)
+		n->search =
+			(typeof(n->search)){ gn_pool_culprit(n->pool, node), n->topology->n_nodes, status };
+	return node != GN_NONE;
+}
+
 int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
 {
-	int status;
-	pid_t pid;
+	int status, shared;
+	pid_t pid = 0;
 
 	if (!n->group)
 		return -1;
-	while ((pid = waitpid(-n->group, &status, WNOHANG)) > 0) {
+	while ((shared = reap_shared(n, ret_member, err)) < 0 &&
+	       (pid = waitpid(-n->group, &status, WNOHANG)) > 0) {
 		uint32_t node;
 
+		if (is_shared_process(n, pid, status))
+			continue;
 		gn_fork_servers_sync(n);
 		struct gn_node_process *p = process_of(n, pid, &node);
 
@@ -652,7 +772,7 @@ int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
 	}
 	if (pid < 0 && errno == ECHILD)
 		n->alive = n->standbys = 0; /* no children remain */
-	return -1;
+	return shared;
 }
 
 /* ---- shutdown ---- */
@@ -695,9 +815,11 @@ bool gn_nodes_wait_idle(struct gn_nodes *n, gn_dur pause, const struct gn_cancel
 
 static void signal_all(const struct gn_nodes *n, int signal)
 {
+	if (n->pool)
+		gn_pool_signal(n->pool, signal);
 	for (uint32_t node = 0; node < n->topology->n_nodes; node++) {
 		for (const struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
-			if (p->pid) {
+			if (p->pid && !p->is_shared) {
 				p->type->signal(p->common, node, p->pid, signal);
 				hasten_exit(p);
 			}
@@ -712,7 +834,7 @@ static uint32_t first_alive(const struct gn_nodes *n)
 	for (uint32_t node = 0; node < n->topology->n_nodes; node++)
 		for (const struct gn_node_process *p = &n->processes[node]; p; p = p->beside)
 			if (p->pid)
-				return node;
+				return p->is_shared ? gn_pool_culprit(n->pool, node) : node;
 	return GN_NONE;
 }
 
@@ -770,6 +892,7 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_cancel_check *cancel)
 void gn_nodes_done(struct gn_nodes *n)
 {
 	gn_nodes_stop(n, NULL);
+	gn_pool_free(n->pool);
 	for (size_t i = 0; process_types[i]; i++)
 		process_types[i]->close(n->common[i]);
 	for (uint32_t i = 0; n->processes && i < n->topology->n_nodes + n->pairs; i++)

@@ -7,6 +7,8 @@
  * process (CLONE_PARENT). The main process holds a file descriptor per node, which each direct child would
  * have to copy and close. A fork server has none of these descriptors, does the common setup of its type only
  * once, and works while the network is being built.
+ *
+ * A node in a shared gossip process (pool.h) has the same life cycle, with orders in place of signals.
  */
 #pragma once
 
@@ -28,8 +30,10 @@ struct gn_node_process {
 	bool ending;	     /* a scheduled fault is stopping the process, so its exit is not an error */
 	bool absent;	     /* the schedule has stopped the process or not yet started it */
 	bool paused;
-	pid_t standby; /* process forked in advance for the next restart, or 0 */
-	int mounts;    /* the mount namespace of the last program that a fault has stopped, or -1 */
+	bool is_shared;	  /* @pid also serves other nodes */
+	gn_time signaled; /* time of the last order to such a node */
+	pid_t standby;	  /* process forked in advance for the next restart, or 0 */
+	int mounts;	  /* the mount namespace of the last program that a fault has stopped, or -1 */
 };
 
 /* A fork server: a helper process that forks the initial node processes of one type on request. */
@@ -63,6 +67,13 @@ struct gn_nodes {
 	uint32_t ready;
 	uint32_t last_found; /* the node whose process was reaped last */
 	struct gn_fork_server fork_servers[GN_PROCESS_TYPES_MAX];
+	struct gn_pool *pool; /* NULL if no node shares a process */
+	uint32_t next_shared; /* the next node to add to the pool */
+	/* The search for nodes of the pool that have ended. @status is that of a shared process, or -1. */
+	struct {
+		uint32_t next, left;
+		int status;
+	} search;
 	/* Unless NULL, this is called before a fault sends @signal to the supervisor of @node. */
 	void (*before_signal)(void *context, uint32_t node, int signal);
 	void *context;
@@ -118,7 +129,7 @@ int gn_nodes_program_mntns(const struct gn_nodes *n, const char *name);
  * Reap exited node processes until one is found whose exit was unexpected, that is, not caused by a
  * scheduled fault. Call this function until it returns -1. Return: the node of that process, with a
  * description of the exit in @err and its gossip member index (or GN_NONE) in @ret_member; or -1 if there
- * is no such process.
+ * is no such process. If a shared process has died, only the first of its nodes has a description.
  */
 int gn_nodes_reap(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err);
 

@@ -35,7 +35,7 @@ static const char *value_of(const struct gn_planning *p, const struct gn_key *k,
 	const struct gn_gossip *g = &p->t.gossip;
 	const struct gn_field *f = gn_field_of(p->raw->gossip.items, k);
 
-	if (k->type == GN_TYPE_REFERENCES || !strcmp(k->name, "port") || !strcmp(k->name, "spare_events") ||
+	if (k->type == GN_TYPE_REFERENCES || gn_has_word("port spare_events processes", k->name) ||
 	    (k->overlays && !(k->overlays >> g->overlay & 1)) ||
 	    (!strcmp(k->name, "fanout") && !g->protocol->fans_out))
 		return NULL;

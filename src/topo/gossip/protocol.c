@@ -474,6 +474,7 @@ int gn_planning_gossip(struct gn_planning *p)
 	p->t.gossip.port = (uint16_t)number_of(p, q, "port", &g->port);
 	p->t.gossip.congestion_control =
 		(enum gn_congestion_control)number_of(p, q, "congestion_control", &g->congestion_control);
+	p->t.gossip.shares_processes = number_of(p, q, "processes", &g->processes);
 	p->t.gossip.spare_events = spare_events(p, q, &g->spare_events);
 	plan_parameters(p, q);
 	return 0;

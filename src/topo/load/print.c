@@ -102,6 +102,8 @@ static void print_gossip(const struct gn_topology *t, FILE *f)
 		fprintf(f, ", memory");
 	if (gn_cluster_of(t).streams)
 		fprintf(f, ", streams %s", gn_congestion_control_names[g->congestion_control]);
+	if (g->shares_processes)
+		fprintf(f, ", shared processes");
 	print_seeds(t, f);
 	fprintf(f, "\n");
 	for (uint32_t i = 0; i < g->protocol->n_parameters; i++) {

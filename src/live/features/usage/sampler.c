@@ -133,6 +133,9 @@ enum {
 
 struct node {
 	struct process_meter gossip, program;
+	struct process_meter shared; /* used only in the first node of a shared process */
+	gn_dur shared_cpu;	     /* the node's part of that process */
+	uint64_t shared_memory;
 	gn_dur cpu_before; /* totals at time zero */
 	struct byte_counts bytes_before;
 };
@@ -298,9 +301,28 @@ static gn_dur sample_cost(const struct sampler *s)
 	return GN_MIN(s->costs[0], s->costs[1]);
 }
 
+/* The nodes of a shared process get equal parts of it. They are consecutive among the shared nodes. */
+static void read_shared_processes(struct sampler *s)
+{
+	struct process_meter *whole = NULL;
+
+	for (uint32_t node = 0; node < s->t->n_nodes; node++) {
+		const struct gn_node_pids *p = &s->o->pids[node];
+		struct node *n = &s->nodes[node];
+
+		if (!p->sharers)
+			continue;
+		if (!whole || whole->pid != p->shared)
+			process_meter_read(whole = &n->shared, p->shared, NULL);
+		n->shared_cpu = whole->cpu / p->sharers;
+		n->shared_memory = whole->memory / p->sharers;
+	}
+}
+
 static void read_processes(struct sampler *s)
 {
 	s->slice_began = gn_now();
+	read_shared_processes(s);
 	for (uint32_t node = 0; node < s->t->n_nodes; node++) {
 		process_meter_read(&s->nodes[node].gossip, s->o->pids[node].gossip, NULL);
 		if (s->t->nodes[node].program)
@@ -331,7 +353,7 @@ static void queue_node(struct sampler *s, uint32_t node, bool has_bytes, bool se
 {
 	const struct gn_node *planned = &s->t->nodes[node];
 	struct node *n = &s->nodes[node];
-	const gn_dur cpu = n->gossip.cpu + n->program.cpu;
+	const gn_dur cpu = n->gossip.cpu + n->program.cpu + n->shared_cpu;
 	struct byte_counts bytes = { 0 };
 
 	for (uint32_t k = 0; k < planned->n_ports; k++) {
@@ -344,18 +366,18 @@ static void queue_node(struct sampler *s, uint32_t node, bool has_bytes, bool se
 		n->cpu_before = cpu;
 		n->bytes_before = bytes;
 	}
-	queue_row(s,
-		  &(struct gn_usage_row){ .t = s->sampled,
-					  .resource = {
-						  .node = node,
-						  .has_process = sees_processes &&
-								 (planned->program || gn_gossips(s->t, node)),
-						  .has_bytes = has_bytes,
-						  .cpu = cpu - n->cpu_before,
-						  .memory = n->gossip.memory + n->program.memory,
-						  .sent = bytes.sent - n->bytes_before.sent,
-						  .received = bytes.received - n->bytes_before.received,
-					  } });
+	queue_row(s, &(struct gn_usage_row){
+			     .t = s->sampled,
+			     .resource = {
+				     .node = node,
+				     .has_process =
+					     sees_processes && (planned->program || gn_gossips(s->t, node)),
+				     .has_bytes = has_bytes,
+				     .cpu = cpu - n->cpu_before,
+				     .memory = n->gossip.memory + n->program.memory + n->shared_memory,
+				     .sent = bytes.sent - n->bytes_before.sent,
+				     .received = bytes.received - n->bytes_before.received,
+			     } });
 }
 
 static void sample(struct sampler *s, gn_dur t)

@@ -44,6 +44,8 @@ enum { GN_CONNECTION_ROWS = 1024 }; /* the size of their ring buffer, and their 
 /* The processes that run in a node at present, or 0. */
 struct gn_node_pids {
 	_Atomic pid_t gossip, supervisor;
+	pid_t shared;	  /* the shared gossip process; set before gn_sampler_memory.start */
+	uint32_t sharers; /* the number of its nodes */
 };
 
 struct gn_sampler_memory {

@@ -10,6 +10,7 @@
 
 #include "live/features/usage/sampler.h"
 #include "live/phases/emulation.h"
+#include "live/process/pool.h"
 #include "store/gaps.h"
 #include "topo/usage.h"
 #include "util/spawn.h"
@@ -145,8 +146,8 @@ static void detach(struct gn_feature *f)
 static void publish_pids(struct gn_usage *u)
 {
 	for (uint32_t node = 0; node < u->t->n_nodes; node++)
-		for (const struct gn_node_process *p = &u->nodes->processes[node]; p && p->type;
-		     p = p->beside)
+		for (const struct gn_node_process *p = &u->nodes->processes[node];
+		     p && p->type && !p->is_shared; p = p->beside)
 			atomic_store_explicit(p->type->own_pids ? &u->pids[node].supervisor
 								: &u->pids[node].gossip,
 					      p->pid, memory_order_relaxed);
@@ -156,6 +157,11 @@ static void set_start(struct gn_feature *f)
 {
 	struct gn_usage *u = f->state;
 
+	/* A node keeps its part of a shared process while it is down. */
+	for (uint32_t node = 0; node < u->t->n_nodes; node++) {
+		u->pids[node].sharers = gn_pool_size_of(u->nodes->pool, node);
+		u->pids[node].shared = u->pids[node].sharers ? u->nodes->processes[node].pid : 0;
+	}
 	publish_pids(u);
 	u->memory->start = f->e->start;
 	call_sampler(u);

@@ -1,1045 +1,60 @@
 /* SPDX-License-Identifier: MIT */
-/*
- * The event loop of a gossip process: its state, the protocol steps, the inputs, the setup and the timers.
- *
- * System calls dominate the cost in the guest kernel, so the loop minimizes them. An idle node makes none,
- * a round costs ppoll() and sendmmsg(), an incoming batch costs ppoll() and recvmmsg(), and a reply costs
- * one sendmmsg(). The clock is read once per input, right before the protocol step, and the step's
- * datagrams are sent right after it. Where supported, the kernel writes the departure time into each
- * datagram (see live/shaper/cut.h).
- *
- * For this reason the loop does not use util/loop.h, where each deadline would cost a third system call
- * and need file descriptors that a gossip process may not open (see gn_privileges_drop()).
- */
 #include "live/node/gossip/loop.h"
 
-#include <netinet/in.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/mman.h>
+#include <sys/epoll.h>
+#include <sys/syscall.h>
 
-#include "plugin/check_output.h"
-#include "proto/membership/transport.h"
-#include "proto/proto.h"
-#include "topo/machines/protocol_clock.h"
+#include "live/node/gossip/steps.h"
+#include "util/heap.h"
 
-/* Maximum datagrams per receive call. Timers are checked between batches, so a flood cannot starve them. */
-#define RECEIVE_BATCH 32
-/* Maximum datagrams per send call. A protocol step that sends more is flushed in several batches. */
-#define SEND_BATCH 32
+/* The most turns for timers, and for inputs, in one iteration. Thus neither can starve the other. */
+enum { TURNS = 64 };
 
-typedef uint8_t room[GN_DATAGRAM_MAX + 1]; /* the extra byte detects oversized datagrams */
+/*
+ * Waking a process costs as much CPU time as several datagrams do. A loop that had more than one turn per
+ * BATCH_INTERVAL during the last LOAD_WINDOW therefore sleeps for that interval instead of until its next
+ * input. The recorded arrival of a datagram is the kernel's timestamp, which that wait does not change.
+ */
+#define BATCH_INTERVAL (250 * GN_USEC)
+#define LOAD_WINDOW    (20 * GN_MSEC)
 
-struct batch {
-	struct mmsghdr message[RECEIVE_BATCH];
-	struct iovec part[RECEIVE_BATCH];
-	struct sockaddr_in address[RECEIVE_BATCH];
-	room *data; /* one buffer per message */
-};
+#define SIGNALS UINT64_MAX /* the epoll data of gn_loop_config.signals */
 
-/* Buffer for the only control message that is requested: the kernel's receive timestamp. */
-union control {
-	struct cmsghdr header; /* for alignment */
-	uint8_t space[CMSG_SPACE(sizeof(struct timespec))];
-};
-
-/* Data from a program that is about to be sent. The protocol's next datagram to the same member is
- * piggybacked on it. */
-struct piggyback {
-	uint32_t to;
-	const uint8_t *data;
-	size_t size;
-	bool pending; /* the data has not been sent yet */
+struct timer {
+	gn_time at;
+	struct gn_member *member;
 };
 
 struct gn_loop {
 	struct gn_loop_config config;
-	const struct gn_topology *topology;
-	struct gn_counters *counters;
-	const struct gn_protocol *protocol;
-	struct gn_cluster cluster;
-	void *shared, *state; /* state: the head, then the body at 16-byte alignment */
-	void *body;
-	size_t state_size;
-	struct gn_output output;
-	struct gn_tcp_callbacks tcp;
-	struct gn_stream_callbacks stream_callbacks;
-	const struct gn_stream_frame *frame; /* the stream message that is the current input, or NULL */
-	bool over_tcp;			     /* the current input arrived on a TCP connection */
-	struct gn_random random;
-	/* The current protocol step. The protocol is untrusted, so its outputs are validated before they
-	 * are executed. */
-	const struct gn_input *input;
-	uint32_t n_sent;
-	uint64_t n_outputs;
-	const char *violation; /* the protocol's first API violation, or NULL */
-	int failure;	       /* -Exxx if an output could not be executed, which ends the process */
-	struct gn_err *err;    /* receives the message for @failure */
-	uint8_t *known;	       /* per event: whether it was delivered */
-	bool has_membership;
-	uint8_t *beliefs; /* per member: the belief as enum gn_state + 1, or 0 for the initial belief */
-	/* Beliefs changed by the current step. The node's program is notified after the datagrams are
-	 * sent. */
-	struct gn_belief changes[GN_IPC_DATA_MAX / sizeof(struct gn_belief)];
-	unsigned n_changes;
-	gn_time start, now, deadline, drops_polled;
-	bool early;	       /* the start time may still be in the future */
-	uint64_t drops_before; /* socket drops before the last restart */
-	gn_time arrived;       /* when the current input reached the node's kernel */
-	gn_dur realtime_ahead; /* gn_realtime_offset() */
-	uint32_t next_event;   /* next event that originates here, or topology->n_events */
-	unsigned n_queued;
-	struct piggyback piggyback;
-	struct batch in, out;
-	union control control[RECEIVE_BATCH];
+	struct gn_steps *steps;
+	int epoll;
+	bool lacks_pwait2;
+	gn_time window_began;
+	uint32_t turns; /* in the current window */
+	bool is_loaded;
+	uint32_t n_running;
+	struct timer *timers; /* a heap with an entry for each running member */
+	struct gn_member members[];
 };
 
-_Static_assert(SEND_BATCH <= RECEIVE_BATCH, "both use struct batch");
-
-static inline void read_clock(struct gn_loop *l)
-{
-	l->now = gn_now();
-}
-
-/* Return when the schedule last resumed this node, or 0 if it was never paused. Inputs that arrived or
- * became due during the pause count as arriving at that time. */
-static inline gn_time resumed_at(const struct gn_loop *l)
-{
-	return atomic_load_explicit(&l->config.own->slice->orders.resumed, memory_order_relaxed);
-}
-
-/* After the end of the run, datagrams in flight are still counted, so that sent and received totals can be
- * compared. */
-static inline bool is_quiet(const struct gn_loop *l)
-{
-	return atomic_load_explicit(&l->config.own->control->quiet, memory_order_relaxed);
-}
-
-/* Return whether the node was ordered to leave, possibly while paused. It then publishes no more events. */
-static inline bool is_leaving(const struct gn_loop *l)
-{
-	return atomic_load_explicit(&l->config.own->slice->orders.leave, memory_order_relaxed);
-}
-
-/* ---- protocol steps and their outputs ---- */
-
-/*
- * Sleep until the run starts. A node takes its first protocol step early and usually sleeps through the
- * start, because thousands of simultaneous wakeups would delay the first timers. Call this before any
- * externally visible action.
- */
-static void await_start(struct gn_loop *l)
-{
-	const struct timespec when = gn_timespec(l->start);
-
-	while (l->early && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &when, NULL) == EINTR)
-		;
-	l->early = false;
-}
-
-static void send_datagrams(struct gn_loop *l)
-{
-	unsigned done = 0;
-
-	while (done < l->n_queued) {
-		int n = sendmmsg(l->config.socket, l->out.message + done, l->n_queued - done, MSG_DONTWAIT);
-
-		if (n < 0) {
-			if (errno == EINTR)
-				continue;
-			gn_counter_add(&l->counters->send_errors, 1);
-			done++; /* skip the rejected datagram; it counts as lost */
-			continue;
-		}
-		for (int i = 0; i < n; i++)
-			gn_counter_add(&l->counters->bytes_sent, l->out.part[done + (unsigned)i].iov_len);
-		gn_counter_add(&l->counters->datagrams_sent, (uint64_t)n);
-		done += (unsigned)n;
-	}
-	l->n_queued = 0;
-	l->output.room = l->out.data[0];
-}
-
-/* Send the messages that the protocol has produced since the last call. */
-static void flush(struct gn_loop *l)
-{
-	send_datagrams(l);
-	if (l->config.tcp)
-		gn_tcp_flush(l->config.tcp);
-	if (l->config.streams)
-		gn_streams_flush(l->config.streams, l->now);
-}
-
-/* Record @violation unless one is recorded already. Return: whether the protocol has violated its API. */
-static bool is_violation(struct gn_loop *l, const char *violation)
-{
-	if (violation && !l->violation)
-		l->violation = violation;
-	return l->violation != NULL;
-}
-
-/* Send the pending program data together with @gossip. Return: false if both do not fit in one datagram. */
-static bool send_piggyback(struct gn_loop *l, const uint8_t *gossip, size_t size)
-{
-	struct piggyback *r = &l->piggyback;
-	const int sent = gn_ipc_send(l->config.ipc, l->topology, r->to, gossip, size, r->data, r->size);
-
-	if (!sent)
-		return false;
-	if (sent < 0) {
-		gn_counter_add(&l->counters->send_errors, 1);
-	} else {
-		gn_counter_add(&l->counters->datagrams_sent, 1);
-		gn_counter_add(&l->counters->bytes_sent, (uint64_t)sent);
-	}
-	r->pending = false;
-	return true;
-}
-
-static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
-{
-	struct gn_loop *l = host;
-	unsigned i = l->n_queued;
-
-	await_start(l);
-	l->n_outputs++;
-	if (is_violation(l, gn_output_check_send(&l->cluster, l->input, to, data, size, l->n_sent++)))
-		return;
-	if (l->config.tcp && gn_is_tcp_message(data, size)) {
-		gn_tcp_send(l->config.tcp, &l->tcp, to, data, size, l->now);
-		return;
-	}
-	if (l->piggyback.pending && to == l->piggyback.to && send_piggyback(l, data, size))
-		return;
-	l->out.address[i].sin_addr.s_addr = htonl(gn_address_of(l->topology, to));
-	l->out.part[i].iov_len = size;
-	if (data != l->output.room)
-		memcpy(l->out.data[i], data, size);
-	l->output.room = l->out.data[++l->n_queued % SEND_BATCH];
-	if (l->n_queued == SEND_BATCH)
-		send_datagrams(l);
-}
-
-/* The warm-up has no streams, so the next three functions must work without them. */
-static void on_stream(void *host, const struct gn_stream_message *m)
-{
-	struct gn_loop *l = host;
-	const bool known = m->event < l->cluster.max_events && l->known[m->event];
-
-	await_start(l);
-	l->n_outputs++;
-	if (is_violation(l,
-			 gn_output_check_message(l->protocol, &l->cluster, l->input, m, known, l->n_sent++)))
-		return;
-	if (l->config.streams && !l->failure)
-		l->failure = gn_streams_put(l->config.streams, m, l->now, l->err);
-}
-
-static struct gn_stream_backlog on_backlog(void *host, uint32_t to)
-{
-	struct gn_loop *l = host;
-
-	if (is_violation(l, gn_output_check_stream(&l->cluster, l->input, to)) || !l->config.streams)
-		return (struct gn_stream_backlog){ 0, 0 };
-	return gn_streams_backlog(l->config.streams, to);
-}
-
-static uint32_t on_cancel(void *host, uint32_t to, uint32_t event)
-{
-	struct gn_loop *l = host;
-
-	l->n_outputs++;
-	if (is_violation(l, gn_output_check_stream(&l->cluster, l->input, to)) || !l->config.streams)
-		return 0;
-	return gn_streams_cancel(l->config.streams, to, event);
-}
-
-static void on_deliver(void *host, const struct gn_delivery *d)
-{
-	struct gn_loop *l = host;
-
-	await_start(l);
-	l->n_outputs++;
-	/* This process cannot tell whether the event has been published yet. */
-	if (is_violation(l, gn_output_check_deliver(&l->cluster, l->input, d)) ||
-	    is_violation(l, gn_output_check_first(d, true, l->known[d->event])))
-		return;
-	l->known[d->event] = 1;
-
-	const struct gn_record r = {
-		.type = GN_RECORD_ARRIVAL,
-		/* The two clocks are not read at the same instant, so clamp the arrival to the send time. */
-		.t = GN_MAX(l->arrived,
-			    GN_MIN(d->sent - gn_protocol_clock_shift(l->topology, l->start), l->now)),
-		.arrival = { .sent = d->sent,
-			     .event = d->event,
-			     .via = d->via,
-			     .hop = d->hop,
-			     .first = d->first != 0,
-			     .transport = l->frame	? GN_BY_STREAM
-					  : l->over_tcp ? GN_BY_TCP
-							: GN_BY_UDP },
-	};
-
-	if (d->first)
-		gn_counter_add(&l->counters->informed, 1);
-	if (d->first && l->config.ipc)
-		gn_ipc_notify(l->config.ipc,
-			      &(struct gn_ipc_message){ .kind = GN_IPC_EVENT,
-							.event = d->event,
-							.member = d->via,
-							.hop = d->hop,
-							.t = r.t },
-			      d->payload, d->size);
-	if (!d->first && l->topology->log == GN_RECORDS_FIRST)
-		return;
-	if (l->frame)
-		gn_ring_write(
-			l->config.own->slice, l->config.own->capacity,
-			&(struct gn_record){ .type = GN_RECORD_WAIT, .t = r.t, .wait = l->frame->wait });
-	gn_ring_write(l->config.own->slice, l->config.own->capacity, &r);
-}
-
-static void on_call(void *host, uint32_t round, uint32_t peer)
-{
-	struct gn_loop *l = host;
-
-	if (is_violation(l, gn_output_check_call(&l->cluster, l->input, peer)))
-		return;
-
-	const struct gn_record r = { .type = GN_RECORD_CALL,
-				     .t = l->now,
-				     .call = { .round = round, .peer = peer } };
-
-	await_start(l);
-	gn_counter_add(&l->counters->calls, 1);
-	/* Call records have low priority, so that they cannot crowd out arrivals. */
-	if (l->topology->log == GN_RECORDS_CALLS)
-		gn_ring_write_spare(l->config.own->slice, l->config.own->capacity, &r);
-}
-
-/* Return the current belief about @member as an enum gn_state, or -1 if the member is still unknown. */
-static int belief_about(const struct gn_loop *l, uint32_t member)
-{
-	const int at_start = l->cluster.n_seeds ? -1 : GN_ALIVE;
-
-	return l->beliefs[member] ? l->beliefs[member] - 1 : at_start;
-}
-
-static void notify_changes(struct gn_loop *l)
-{
-	const struct gn_ipc_message m = { .kind = GN_IPC_BELIEFS, .t = l->now };
-
-	if (l->n_changes && l->config.ipc)
-		gn_ipc_notify(l->config.ipc, &m, l->changes, l->n_changes * sizeof(*l->changes));
-	l->n_changes = 0;
-}
-
-static void on_believe(void *host, const struct gn_belief *b)
-{
-	struct gn_loop *l = host;
-
-	await_start(l);
-	l->n_outputs++;
-	if (is_violation(l, gn_output_check_believe(&l->cluster, l->input, l->has_membership, b)) ||
-	    is_violation(l, gn_output_check_change(b, belief_about(l, b->subject))))
-		return;
-	l->beliefs[b->subject] = (uint8_t)(b->state + 1);
-
-	const struct gn_record r = { .type = GN_RECORD_BELIEF, .t = l->now, .belief = *b };
-
-	gn_ring_write(l->config.own->slice, l->config.own->capacity, &r);
-	l->changes[l->n_changes++] = *b;
-	if (l->n_changes == GN_ARRAY_LEN(l->changes))
-		notify_changes(l);
-}
-
-/* Pass @in to the protocol at the time @l->now, and execute its outputs. Return: the result of step(). */
-static int feed(struct gn_loop *l, struct gn_input *in)
-{
-	const gn_dur shift = gn_protocol_clock_shift(l->topology, l->start);
-	const gn_time before = l->deadline == GN_NEVER ? GN_NEVER : l->deadline + shift;
-	gn_time deadline = before;
-
-	in->self = l->config.member;
-	in->now = l->now + shift;
-	in->random = &l->random;
-	in->life = l->config.generation;
-	l->input = in;
-	l->n_sent = 0;
-	l->n_outputs = 0;
-	int r = l->protocol->step(&l->cluster, l->state, l->body, in, &l->output, &deadline);
-
-	l->deadline = deadline > INT64_MAX ? GN_NEVER : deadline - shift;
-	flush(l);
-	notify_changes(l);
-	if (!is_violation(l, gn_output_check_return(in, r, l->n_outputs)))
-		is_violation(l, gn_output_check_deadline(in, before, deadline));
-	return r;
-}
-
-static void init_output(struct gn_loop *l)
-{
-	l->output = (struct gn_output){ .host = l,
-					.send = on_send,
-					.deliver = on_deliver,
-					.call = on_call,
-					.believe = on_believe,
-					.stream = on_stream,
-					.backlog = on_backlog,
-					.cancel = on_cancel,
-					.room = l->out.data[0] };
-}
-
-/* ---- datagrams from other members ---- */
-
-/* The measured offset between CLOCK_REALTIME and CLOCK_MONOTONIC varies by less than this, unless the
- * system clock was set or the process was preempted between the two readings. */
-#define CLOCK_TOLERANCE GN_MSEC
-
-/* Read the clock, and update the offset of CLOCK_REALTIME (used for kernel timestamps) if it was set. */
-static void read_clocks(struct gn_loop *l)
-{
-	struct timespec ts;
-
-	for (int tries = 0; tries < 3; tries++) {
-		clock_gettime(CLOCK_REALTIME, &ts);
-		read_clock(l);
-		const gn_dur ahead = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - l->now;
-
-		if (ahead - l->realtime_ahead + CLOCK_TOLERANCE < 2 * CLOCK_TOLERANCE)
-			return;
-	}
-	l->realtime_ahead = gn_realtime_offset();
-}
-
-/* Return when the kernel received a datagram (CLOCK_MONOTONIC), so that the scheduling delay of this
- * process does not count as network delay. */
-static gn_time arrival_of(const struct gn_loop *l, struct msghdr *m)
-{
-	struct cmsghdr *c = CMSG_FIRSTHDR(m);
-	struct timespec ts;
-
-	if (!c || c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPNS)
-		return l->now;
-	memcpy(&ts, CMSG_DATA(c), sizeof(ts));
-	gn_time t = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - l->realtime_ahead;
-
-	return GN_MIN(GN_MAX(t, resumed_at(l)), l->now);
-}
-
-/* Return whether the schedule orders this datagram to be dropped, and count it if so. */
-static bool should_drop(struct gn_loop *l)
-{
-	_Atomic uint32_t *left = &l->config.own->slice->orders.drop_next;
-
-	if (!atomic_load_explicit(left, memory_order_relaxed))
-		return false;
-	atomic_fetch_sub_explicit(left, 1, memory_order_relaxed);
-	gn_counter_add(&l->counters->ignored, 1);
-	return true;
-}
-
-/* Check whether a datagram carries an event that has not been published yet, which no node can know. A
- * protocol with its own wire format must check this itself. */
-static bool is_forged(const struct gn_loop *l, const struct gn_input *in)
-{
-	const struct gn_topology *t = l->topology;
-	struct gn_wire_datagram d;
-	struct gn_wire_record r;
-	const uint8_t *own;
-	size_t size;
-
-	if (!t->n_events || l->now >= l->start + t->events[t->n_events - 1].at ||
-	    gn_wire_read_own(&l->cluster, in->data, in->size, &d, &own, &size))
-		return false;
-	for (uint32_t k = 0; k < d.n_records; k++) {
-		d.records = gn_wire_next(d.records, &r);
-		if (r.event < t->n_events &&
-		    l->now < l->start + gn_earliest_publication(t, t->events[r.event].at))
-			return true;
-	}
-	return false;
-}
-
-static void handle_gossip(struct gn_loop *l, uint32_t ip, const uint8_t *data, size_t size)
-{
-	struct gn_input in = { .type = GN_DATAGRAM,
-			       .event = l->cluster.streams ? GN_NO_EVENT : 0,
-			       .data = data,
-			       .size = size,
-			       .from = gn_addresses_find(l->config.addresses, ip) };
-
-	/* Protocols may rely on never receiving a datagram from their own member. */
-	if (in.from == GN_NONE || in.from == l->config.member || is_forged(l, &in) || feed(l, &in))
-		gn_counter_add(&l->counters->malformed, 1);
-}
-
-/* Record how long an input that has been pending since @since waited. The longest wait reveals a stopped
- * or starved process. Scheduled pauses and the time after the end of the run do not count. */
-static void count_wait(struct gn_loop *l, gn_time since)
-{
-	const gn_time ended = atomic_load_explicit(&l->config.own->control->ended, memory_order_relaxed);
-	const gn_time until = ended ? GN_MIN(ended, l->now) : l->now;
-	_Atomic uint64_t *longest = &l->counters->stalled;
-
-	if (since > resumed_at(l) && until > since &&
-	    until - since > atomic_load_explicit(longest, memory_order_relaxed))
-		atomic_store_explicit(longest, until - since, memory_order_relaxed);
-}
-
-static void receive_one(struct gn_loop *l, unsigned i)
-{
-	struct mmsghdr *m = &l->in.message[i];
-	const struct sockaddr_in *from = &l->in.address[i];
-
-	gn_counter_add(&l->counters->datagrams_received, 1);
-	gn_counter_add(&l->counters->bytes_received, m->msg_len);
-	if (i) /* the caller has just read the clock for the first datagram */
-		read_clock(l);
-	l->arrived = arrival_of(l, &m->msg_hdr);
-	count_wait(l, l->arrived);
-	if (is_quiet(l) || should_drop(l))
-		return;
-	if (from->sin_port != htons(l->topology->gossip.port) || m->msg_hdr.msg_flags & MSG_TRUNC)
-		gn_counter_add(&l->counters->malformed, 1);
-	else
-		handle_gossip(l, ntohl(from->sin_addr.s_addr), l->in.data[i], m->msg_len);
-}
-
-/* Handle one batch of datagrams from the gossip socket. Return: 0 or -Exxx. */
-static int receive(struct gn_loop *l, struct gn_err *err)
-{
-	for (unsigned i = 0; i < RECEIVE_BATCH; i++) {
-		struct msghdr *m = &l->in.message[i].msg_hdr;
-
-		m->msg_namelen = sizeof(l->in.address[i]);
-		m->msg_control = &l->control[i];
-		m->msg_controllen = sizeof(l->control[i]);
-	}
-	int n = recvmmsg(l->config.socket, l->in.message, RECEIVE_BATCH, MSG_DONTWAIT, NULL);
-
-	if (n < 0)
-		return errno == EAGAIN || errno == EINTR
-			       ? 0
-			       : gn_fail(err, -errno, "cannot receive gossip datagrams: %m");
-	read_clocks(l);
-	for (unsigned i = 0; i < (unsigned)n; i++)
-		receive_one(l, i);
-	return 0;
-}
-
-/* ---- TCP ---- */
-
-static void on_tcp_sent(void *context, size_t size)
-{
-	struct gn_loop *l = context;
-
-	gn_counter_add(&l->counters->datagrams_sent, 1);
-	gn_counter_add(&l->counters->tcp_sent, 1);
-	gn_counter_add(&l->counters->bytes_sent, size);
-}
-
-static void on_tcp_received(void *context, uint32_t from, const uint8_t *data, size_t size)
-{
-	struct gn_loop *l = context;
-
-	gn_counter_add(&l->counters->datagrams_received, 1);
-	gn_counter_add(&l->counters->tcp_received, 1);
-	gn_counter_add(&l->counters->bytes_received, size);
-	read_clock(l);
-	l->arrived = l->now;
-	if (is_quiet(l) || should_drop(l))
-		return;
-	l->over_tcp = true;
-	handle_gossip(l, gn_address_of(l->topology, from), data, size);
-	l->over_tcp = false;
-}
-
-static void on_tcp_malformed(void *context)
-{
-	gn_counter_add(&((struct gn_loop *)context)->counters->malformed, 1);
-}
-
-static void on_tcp_failed(void *context)
-{
-	gn_counter_add(&((struct gn_loop *)context)->counters->send_errors, 1);
-}
-
-/* ---- streams ---- */
-
-static void count_message(struct gn_loop *l, const struct gn_stream_frame *f)
-{
-	struct gn_message_counts *c = &l->counters->messages[f->kind];
-	const uint32_t bytes = GN_STREAM_FRAME_HEADER + f->size + f->length;
-
-	gn_counter_add(&l->counters->datagrams_received, 1);
-	gn_counter_add(&l->counters->tcp_received, 1);
-	gn_counter_add(&l->counters->bytes_received, bytes);
-	c->received++;
-	c->received_bytes += bytes;
-	if (f->event != GN_NO_EVENT && l->known[f->event]) {
-		c->duplicates++;
-		c->duplicate_bytes += bytes;
-	}
-}
-
-static void on_stream_received(void *context, uint32_t from, const struct gn_stream_frame *f)
-{
-	struct gn_loop *l = context;
-	struct gn_input in = { .type = GN_DATAGRAM,
-			       .from = from,
-			       .event = f->event,
-			       .data = f->data,
-			       .size = f->size,
-			       .length = f->length };
-
-	if (is_quiet(l))
-		return;
-	count_message(l, f);
-	read_clock(l);
-	l->arrived = l->now;
-	if (should_drop(l))
-		return;
-	l->frame = f;
-	if (is_forged(l, &in) || feed(l, &in))
-		gn_counter_add(&l->counters->malformed, 1);
-	l->frame = NULL;
-}
-
-static void on_stream_disconnected(void *context, uint32_t to)
-{
-	struct gn_loop *l = context;
-
-	read_clock(l);
-	if (!is_quiet(l))
-		feed(l, &(struct gn_input){ .type = GN_DISCONNECTED, .from = to });
-}
-
-static void on_stream_waited(void *context, gn_time since)
-{
-	read_clock(context);
-	count_wait(context, since);
-}
-
-static void init_callbacks(struct gn_loop *l)
-{
-	l->stream_callbacks = (struct gn_stream_callbacks){ .context = l,
-							    .received = on_stream_received,
-							    .disconnected = on_stream_disconnected,
-							    .waited = on_stream_waited };
-	l->tcp = (struct gn_tcp_callbacks){ .context = l,
-					    .sent = on_tcp_sent,
-					    .received = on_tcp_received,
-					    .malformed = on_tcp_malformed,
-					    .failed = on_tcp_failed };
-}
-
-/* ---- programs ---- */
-
-/* Publish an event that is not in the topology file. Its number is unique across all nodes. */
-static void publish_now(struct gn_loop *l, const struct gn_ipc *d)
-{
-	const uint32_t event = d->message.event;
-
-	if (event < l->topology->n_events || event >= l->cluster.max_events || l->known[event] ||
-	    d->size > l->cluster.max_payload)
-		return;
-	l->arrived = l->now;
-	feed(l,
-	     &(struct gn_input){ .type = GN_PUBLISH, .event = event, .data = d->payload, .size = d->size });
-}
-
-static void send_data(struct gn_loop *l, const struct gn_ipc *d)
-{
-	const uint32_t to = d->message.member;
-
-	if (to >= l->cluster.members || to == l->config.member)
-		return;
-	l->piggyback = (struct piggyback){ .to = to, .data = d->payload, .size = d->size, .pending = true };
-	l->input = &(struct gn_input){ .type = GN_TIMER,
-				       .self = l->config.member,
-				       .now = l->now + gn_protocol_clock_shift(l->topology, l->start),
-				       .random = &l->random,
-				       .from = to };
-	l->n_sent = 0;
-	gn_piggyback(l->protocol, &l->cluster, l->state, l->body, l->input, &l->output);
-	flush(l);
-	if (l->piggyback.pending)
-		send_piggyback(l, NULL, 0);
-}
-
-/* Forward data from another member's program to this node's program. */
-static void handle_data(struct gn_loop *l, struct gn_ipc *d)
-{
-	const uint32_t from = gn_addresses_find(l->config.addresses, d->from);
-
-	gn_counter_add(&l->counters->datagrams_received, 1);
-	gn_counter_add(&l->counters->bytes_received, GN_IPC_HEADER_SIZE + d->gossip_size + d->size);
-	if (from == GN_NONE || from == l->config.member || is_quiet(l) || should_drop(l))
-		return;
-	l->arrived = arrival_of(l, &d->header);
-	if (d->gossip_size)
-		handle_gossip(l, d->from, d->gossip, d->gossip_size);
-	gn_ipc_notify(d, &(struct gn_ipc_message){ .kind = GN_IPC_DATA, .member = from, .t = l->now },
-		      d->payload, d->size);
-}
-
-static void receive_ipc(struct gn_loop *l)
-{
-	struct gn_ipc *d = l->config.ipc;
-	int r;
-
-	for (unsigned i = 0; i < RECEIVE_BATCH && (r = gn_ipc_read(d)) >= 0; i++) {
-		read_clocks(l);
-		if (r && d->from)
-			handle_data(l, d);
-		else if (r && !is_quiet(l) && !is_leaving(l) && d->message.kind == GN_IPC_PUBLISH)
-			publish_now(l, d);
-		else if (r && !is_quiet(l) && !is_leaving(l) && d->message.kind == GN_IPC_SEND)
-			send_data(l, d);
-	}
-}
-
-/* ---- events and timers ---- */
-
-/* Interval for reading the kernel's count of dropped datagrams. */
-#define DROPS_INTERVAL GN_SEC
-
-static uint32_t next_local_event(const struct gn_loop *l, uint32_t first)
-{
-	uint32_t self = l->topology->gossip.members[l->config.member], e = first;
-
-	while (e < l->topology->n_events && l->topology->events[e].node != self)
-		e++;
-	return e;
-}
-
-static gn_time next_publish(const struct gn_loop *l)
-{
-	return l->next_event < l->topology->n_events ? l->start + l->topology->events[l->next_event].at
-						     : GN_NEVER;
-}
-
-static void publish(struct gn_loop *l)
-{
-	uint8_t payload[GN_PAYLOAD_MAX];
-	const uint32_t length = gn_large_payload_of(l->topology, l->next_event);
-	struct gn_input in = {
-		.type = GN_PUBLISH,
-		.event = l->next_event,
-		.data = payload,
-		.size = length ? 0 : l->topology->events[l->next_event].size,
-		.length = length,
-	};
-
-	/* The payload is arbitrary, but must be the same in every run. */
-	for (size_t i = 0; i < sizeof(payload); i++)
-		payload[i] = (uint8_t)(l->next_event + i);
-	l->next_event = next_local_event(l, l->next_event + 1);
-	l->arrived = l->now;
-	feed(l, &in);
-}
-
-static void count_lateness(struct gn_counters *c, gn_dur late)
-{
-	_Atomic uint32_t *bucket = &c->lateness[gn_lateness_bucket(late)];
-
-	atomic_store_explicit(bucket, atomic_load_explicit(bucket, memory_order_relaxed) + 1,
-			      memory_order_relaxed);
-	if (late > atomic_load_explicit(&c->lateness_max, memory_order_relaxed))
-		atomic_store_explicit(&c->lateness_max, late, memory_order_relaxed);
-	gn_counter_add(&c->timers, 1);
-}
-
-/* Handle all due timers and events, and leave the current time in @l->now. */
-static void run_due(struct gn_loop *l)
-{
-	read_clock(l);
-	if (l->deadline <= l->now) {
-		count_wait(l, l->deadline);
-		if (l->deadline > resumed_at(l))
-			count_lateness(l->counters, l->now - l->deadline);
-		feed(l, &(struct gn_input){ .type = GN_TIMER });
-		read_clock(l);
-	}
-	while (next_publish(l) <= l->now) {
-		count_wait(l, next_publish(l));
-		publish(l);
-		read_clock(l);
-	}
-}
-
-/* ---- waiting ---- */
-
-static void poll_drops(struct gn_loop *l)
-{
-	const uint32_t ipc_drops = l->config.ipc ? gn_socket_drops(l->config.ipc->fd) : 0;
-
-	l->drops_polled = l->now;
-	atomic_store_explicit(&l->counters->socket_drops,
-			      l->drops_before + gn_socket_drops(l->config.socket) + ipc_drops,
-			      memory_order_relaxed);
-}
-
-/* Sleep until a timer is due or a datagram arrives. Return: 1 to stop, 0 to continue, or a negative errno. */
-static int wait_and_receive(struct gn_loop *l, struct gn_err *err)
-{
-	enum { SOCKET, STOP, IPC, TCP, STREAMS = TCP }; /* no protocol uses both */
-	struct pollfd fds[TCP + GN_TCP_FDS_MAX];
-	struct gn_streams *streams = l->config.streams;
-	gn_time wake = is_quiet(l) || is_leaving(l) ? GN_NEVER : GN_MIN(l->deadline, next_publish(l));
-	const unsigned n_tcp = l->config.tcp ? gn_tcp_prepare_poll(l->config.tcp, fds + TCP, &wake) : 0;
-	struct timespec left = gn_timespec(wake > l->now ? wake - l->now : 0);
-
-	fds[SOCKET] = (struct pollfd){ .fd = l->config.socket, .events = POLLIN };
-	fds[STOP] = (struct pollfd){ .fd = l->config.stop_fd, .events = POLLIN };
-	fds[IPC] = (struct pollfd){ .fd = l->config.ipc ? l->config.ipc->fd : -1, .events = POLLIN };
-	if (streams)
-		fds[STREAMS] = (struct pollfd){ .fd = gn_streams_fd(streams), .events = POLLIN };
-	if (ppoll(fds, streams ? STREAMS + 1 : TCP + n_tcp, wake == GN_NEVER ? NULL : &left, NULL) < 0)
-		return errno == EINTR ? 0 : gn_fail(err, -errno, "cannot wait for gossip datagrams: %m");
-	if (l->early) { /* handle the timers that are due at the start first */
-		await_start(l);
-		return 0;
-	}
-	if (fds[STOP].revents)
-		return 1;
-	if (n_tcp) {
-		read_clock(l);
-		gn_tcp_dispatch(l->config.tcp, &l->tcp, fds + TCP, n_tcp, l->now);
-	}
-	if (streams && fds[STREAMS].revents)
-		gn_streams_dispatch(streams, &l->stream_callbacks, l->start);
-	if (fds[IPC].revents)
-		receive_ipc(l);
-	return fds[SOCKET].revents ? receive(l, err) : 0;
-}
-
-/* Without a handler, ppoll() restarts after SIGSTOP and SIGCONT with its remaining timeout and wakes up
- * late. With a handler it returns EINTR, and the timeout is computed again. */
-static void on_continue(int signal GN_UNUSED)
-{
-}
-
-/* Start the protocol. After a restart, skip the events that were due before the restart time. The parent
- * sets that time and uses it too, to decide which events are never published. */
-static void begin(struct gn_loop *l, gn_time start)
-{
-	const gn_time born =
-		atomic_load_explicit(&l->config.own->slice->orders.restarted_at, memory_order_relaxed);
-
-	l->early = true;
-	l->start = l->now = start;
-	l->realtime_ahead =
-		atomic_load_explicit(&l->config.own->control->realtime_ahead, memory_order_relaxed);
-	l->drops_before = atomic_load_explicit(&l->counters->socket_drops, memory_order_relaxed);
-	if (l->config.generation) /* even if the process was paused before it first ran */
-		l->now = born;
-	while (next_publish(l) < born)
-		l->next_event = next_local_event(l, l->next_event + 1);
-	l->drops_polled = l->now;
-	feed(l, &(struct gn_input){ .type = GN_START });
-	if (!l->config.generation && l->deadline != GN_NEVER)
-		atomic_store_explicit(&l->counters->phase, l->deadline - start, memory_order_relaxed);
-}
-
-/* Leave the cluster gracefully. A protocol without membership gets one last, early timer instead of
- * GN_LEAVE. */
-static void leave_cluster(struct gn_loop *l)
-{
-	if (!is_leaving(l) || is_quiet(l) || (l->deadline == GN_NEVER && !l->has_membership))
-		return;
-	read_clock(l);
-	if (l->has_membership) {
-		feed(l, &(struct gn_input){ .type = GN_LEAVE });
-		return;
-	}
-	l->deadline = GN_MIN(l->deadline, l->now);
-	feed(l, &(struct gn_input){ .type = GN_TIMER });
-}
-
-static void close_streams(struct gn_loop *l, bool gracefully)
-{
-	if (l->config.streams)
-		gn_streams_close(gn_steal_ptr(&l->config.streams), gracefully);
-}
-
-int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
-{
-	int r = 0;
-
-	signal(SIGCONT, on_continue);
-	l->err = err;
-	begin(l, start);
-	while (!r && !l->violation && !l->failure) {
-		if (is_quiet(l)) /* the links must empty */
-			close_streams(l, false);
-		if (!is_quiet(l) && !is_leaving(l))
-			run_due(l);
-		if (l->now >= l->drops_polled + DROPS_INTERVAL)
-			poll_drops(l);
-		if (!l->violation && !l->failure)
-			r = wait_and_receive(l, err);
-	}
-	if (r > 0)
-		leave_cluster(l);
-	close_streams(l, !is_quiet(l));
-	if (is_quiet(l)) { /* count the stall of a process that was blocked until the end */
-		read_clock(l);
-		count_wait(l, GN_MIN(l->deadline, next_publish(l)));
-	}
-	poll_drops(l);
-	if (l->violation)
-		return gn_fail(err, -EPROTO,
-			       "protocol %s %s, %.6f s after the start; this "
-			       "violates gossipnet-protocol(3)",
-			       l->protocol->name, l->violation, (double)(l->now - start) / GN_SEC);
-	return r < 0 ? r : l->failure;
-}
-
-/* Exercise each code path of a run once: the start, a round, and a received datagram. */
-static void exercise(struct gn_loop *l)
-{
-	const uint32_t other = l->config.member ? 0 : 1;
-
-	read_clock(l);
-	feed(l, &(struct gn_input){ .type = GN_START });
-	l->deadline = l->now;
-	run_due(l);
-	memcpy(l->in.data[0], l->out.data[0], GN_DATAGRAM_MAX);
-	if (other < l->cluster.members)
-		feed(l, &(struct gn_input){ .type = GN_DATAGRAM,
-					    .from = other,
-					    .event = l->cluster.streams ? GN_NO_EVENT : 0,
-					    .data = l->in.data[0],
-					    .size = l->out.part[0].iov_len });
-	l->deadline = l->now;
-	memset(l->control, 0, sizeof(l->control)); /* the kernel writes timestamps here */
-	wait_and_receive(l, NULL);
-	receive(l, NULL);
-}
+GN_DEFINE_HEAP(timers, struct gn_loop *, struct timer, h->timers[i], a->at < b->at,
+	       h->timers[i].member->position = (uint32_t)i)
 
 /* ---- setup ---- */
 
-static int make_protocol(struct gn_loop *l, struct gn_err *err)
+int gn_loop_new(const struct gn_topology *t, uint32_t n, struct gn_loop **ret, struct gn_err *err)
 {
-	const struct gn_topology *t = l->topology;
-	struct gn_sizes sizes = { 0 };
+	GN_CLEANUP(gn_loop_free_p) struct gn_loop *l = gn_alloc(1, sizeof(*l) + n * sizeof(*l->members));
 
-	l->protocol = t->gossip.protocol;
-	l->cluster = gn_live_cluster_of(t);
-	l->has_membership = gn_tracks_membership(l->protocol, &l->cluster);
-	l->protocol->sizes(&l->cluster, &sizes);
-	sizes.head = (sizes.head + 15) / 16 * 16;
-	l->state_size = sizes.head + sizes.body;
-	l->state = calloc(1, l->state_size + 1);
-	l->shared = calloc(1, sizes.shared + 1);
-	l->known = calloc(l->cluster.max_events, 1);
-	l->beliefs = calloc(l->has_membership ? l->cluster.members : 1, 1);
-	if (!l->state || !l->shared || !l->known || !l->beliefs)
-		return gn_fail(err, -ENOMEM, "out of memory for the protocol state");
-	l->body = (uint8_t *)l->state + sizes.head;
-	const char *error = l->protocol->prepare ? l->protocol->prepare(&l->cluster, l->shared) : NULL;
-
-	l->cluster.shared = l->shared;
-	return error ? gn_fail(err, -EINVAL, "%s: %s", l->protocol->name, error) : 0;
-}
-
-static void prepare(struct batch *b, uint16_t port)
-{
-	/* Not zeroed, because most nodes never touch more than one page of it. */
-	b->data = gn_resize(NULL, RECEIVE_BATCH, sizeof(*b->data));
-	for (unsigned i = 0; i < RECEIVE_BATCH; i++) {
-		b->address[i].sin_family = AF_INET;
-		b->address[i].sin_port = htons(port);
-		b->part[i] = (struct iovec){ .iov_base = b->data[i], .iov_len = sizeof(b->data[i]) };
-		b->message[i].msg_hdr = (struct msghdr){
-			.msg_name = &b->address[i],
-			.msg_namelen = sizeof(b->address[i]),
-			.msg_iov = &b->part[i],
-			.msg_iovlen = 1,
-		};
-	}
-}
-
-/* Zero @data without changing which pages are resident. Most of the protocol state is reserved for events
- * that may never be published, and those pages must not start to use memory. */
-static void clear(uint8_t *data, size_t size, size_t page)
-{
-	enum { PAGES = 256 };
-	const size_t head = GN_MIN(size, -(uintptr_t)data % page);
-	uint8_t *at = data + head, *const end = at + (size - head) / page * page;
-	unsigned char resident[PAGES];
-
-	memset(data, 0, head);
-	memset(end, 0, (size_t)(data + size - end));
-	for (size_t n; at < end; at += n * page) {
-		n = GN_MIN((size_t)(end - at) / page, (size_t)PAGES);
-		if (mincore(at, n * page, resident) < 0)
-			memset(resident, 1, sizeof(resident));
-		for (size_t i = 0, span; i < n; i += span) {
-			for (span = 1; i + span < n && !((resident[i + span] ^ resident[i]) & 1); span++)
-				;
-			if (resident[i] & 1 || madvise(at + i * page, span * page, MADV_DONTNEED) < 0)
-				memset(at + i * page, 0, span * page);
-		}
-	}
-}
-
-static void reset_protocol(struct gn_loop *l)
-{
-	l->random.state = gn_rand_seed(l->topology->seed, GN_RAND_PROTOCOL,
-				       gn_rand_generation_index(l->config.member, l->config.generation));
-	clear(l->state, l->state_size, l->config.own->page_size);
-	memset(l->known, 0, l->cluster.max_events);
-	if (l->has_membership)
-		memset(l->beliefs, 0, l->cluster.members);
-	l->next_event = next_local_event(l, 0);
-	l->deadline = GN_NEVER;
-	l->violation = NULL;
-}
-
-/*
- * Warm up the process before it reports readiness. The first execution of each code path causes page
- * faults, which cost about 1 ms per node in the guest kernel. With hundreds of nodes, the first rounds
- * would be late by half a period. The warm-up has no external effect: it uses no socket, and counts and
- * logs into scratch memory.
- */
-static void warm_up(struct gn_loop *l)
-{
-	enum { RECORDS = 4 };
-	const struct gn_loop_config real = l->config;
-	union {
-		struct gn_slice slice;
-		char storage[sizeof(struct gn_slice) + RECORDS * sizeof(struct gn_record)];
-	} scratch = { .storage = "" };
-	const struct gn_node_mapping own = { .control = real.own->control,
-					     .slice = &scratch.slice,
-					     .capacity = RECORDS };
-
-	l->config.own = &own;
-	l->config.socket = -1;
-	l->config.ipc = NULL;
-	l->config.tcp = NULL;
-	l->config.streams = NULL;
-	l->counters = &scratch.slice.counters;
-	exercise(l);
-	l->config = real;
-	l->counters = &real.own->slice->counters;
-	reset_protocol(l);
-}
-
-int gn_loop_new(const struct gn_topology *t, struct gn_loop **ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_loop_free_p) struct gn_loop *l = gn_alloc(1, sizeof(*l));
-
-	l->topology = t;
-	prepare(&l->in, t->gossip.port);
-	prepare(&l->out, t->gossip.port);
-	init_output(l);
-	init_callbacks(l);
-	const int r = make_protocol(l, err);
+	l->epoll = -1;
+	l->timers = gn_alloc(n, sizeof(*l->timers));
+	for (uint32_t i = 0; i < n; i++)
+		l->members[i] = (struct gn_member){ .socket = -1, .position = GN_NONE };
+	const int r = gn_steps_new(t, l->members, n, &l->steps, err);
 
 	if (r)
 		return r;
@@ -1047,24 +62,229 @@ int gn_loop_new(const struct gn_topology *t, struct gn_loop **ret, struct gn_err
 	return 0;
 }
 
-void gn_loop_attach(struct gn_loop *l, const struct gn_loop_config *config)
-{
-	l->config = *config;
-	if (config->tcp)
-		gn_set_tcp_mode(&l->cluster, l->shared, GN_TCP_REAL);
-	warm_up(l);
-}
-
 struct gn_loop *gn_loop_free(struct gn_loop *l)
 {
 	if (l) {
-		free(l->state);
-		free(l->shared);
-		free(l->known);
-		free(l->beliefs);
-		free(l->in.data);
-		free(l->out.data);
+		gn_steps_free(l->steps);
+		gn_close_p(&l->epoll);
+		free(l->timers);
 		free(l);
 	}
 	return NULL;
+}
+
+struct gn_member *gn_loop_members(struct gn_loop *l)
+{
+	return l->members;
+}
+
+/* Without a handler, a wait restarts after SIGSTOP and SIGCONT with its remaining timeout and ends late. With
+ * a handler it returns EINTR, and the timeout is computed again. */
+static void on_continue(int signal GN_UNUSED)
+{
+}
+
+/* Wait for at most @timeout, which may be GN_NEVER. Return: the number of events, or -1 with errno set. */
+static int wait_for_events(struct gn_loop *l, struct epoll_event events[TURNS], gn_dur timeout)
+{
+	const struct timespec left = gn_timespec(timeout), *limit = timeout == GN_NEVER ? NULL : &left;
+
+	if (!timeout)
+		return epoll_wait(l->epoll, events, TURNS, 0);
+#ifdef SYS_epoll_pwait2
+	if (!l->lacks_pwait2)
+		return (int)syscall(SYS_epoll_pwait2, l->epoll, events, TURNS, limit, NULL, 0);
+#endif
+	const int n = ppoll(&(struct pollfd){ .fd = l->epoll, .events = POLLIN }, 1, limit, NULL);
+
+	return n > 0 ? epoll_wait(l->epoll, events, TURNS, 0) : n;
+}
+
+int gn_loop_open(struct gn_loop *l, const struct gn_loop_config *config, struct gn_err *err)
+{
+	struct epoll_event events[TURNS] = { { .events = EPOLLIN, .data.u64 = SIGNALS } };
+
+	l->config = *config;
+	gn_steps_configure(l->steps, config);
+	signal(SIGCONT, on_continue);
+	l->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (l->epoll < 0 || epoll_ctl(l->epoll, EPOLL_CTL_ADD, config->signals, events) < 0)
+		return gn_fail(err, -errno, "cannot create the epoll instance of a gossip process: %m");
+	/* Linux before 5.11 lacks the call, and a container's filter may forbid it. */
+	l->lacks_pwait2 = wait_for_events(l, events, 1) < 0 && errno != EINTR;
+	return 0;
+}
+
+void gn_loop_warm_up(struct gn_loop *l, struct gn_member *m)
+{
+	gn_steps_warm_up(l->steps, m);
+}
+
+void gn_loop_set_start(struct gn_loop *l, gn_time start)
+{
+	gn_steps_set_start(l->steps, start);
+}
+
+/* ---- the members that get turns ---- */
+
+/* Store @timer at the index @i of the heap, and restore the order. */
+static void place(struct gn_loop *l, uint32_t i, struct timer timer)
+{
+	if (i && timer.at < l->timers[(i - 1) / 2].at)
+		timers_up(l, i, timer);
+	else
+		timers_down(l, l->n_running, i, timer);
+}
+
+static void update_timer(struct gn_loop *l, struct gn_member *m)
+{
+	place(l, m->position, (struct timer){ gn_steps_next_timer(l->steps, m), m });
+}
+
+/* Add or remove the descriptors of @m. No protocol has both TCP messages and streams. Return: 0 or -errno. */
+static int watch(struct gn_loop *l, const struct gn_member *m, int operation)
+{
+	const int fds[] = { [GN_FROM_SOCKET] = m->socket,
+			    [GN_FROM_IPC] = m->ipc ? m->ipc->fd : -1,
+			    [GN_FROM_CONNECTIONS] = m->tcp	 ? gn_tcp_fd(m->tcp)
+						    : m->streams ? gn_streams_fd(m->streams)
+								 : -1 };
+	int r = 0;
+
+	for (uint64_t source = 0; source < GN_ARRAY_LEN(fds); source++) {
+		struct epoll_event e = { .events = EPOLLIN,
+					 .data.u64 = source << 32 | (uint32_t)(m - l->members) };
+
+		if (fds[source] >= 0 && epoll_ctl(l->epoll, operation, fds[source], &e) < 0)
+			r = -errno;
+	}
+	return r;
+}
+
+void gn_loop_suspend(struct gn_loop *l, struct gn_member *m)
+{
+	if (m->position == GN_NONE)
+		return;
+	watch(l, m, EPOLL_CTL_DEL);
+	if (m->position < --l->n_running)
+		place(l, m->position, l->timers[l->n_running]);
+	m->position = GN_NONE;
+}
+
+int gn_loop_resume(struct gn_loop *l, struct gn_member *m, struct gn_err *err)
+{
+	if (m->position != GN_NONE)
+		return 0;
+	m->position = l->n_running++;
+	update_timer(l, m);
+	const int r = watch(l, m, EPOLL_CTL_ADD);
+
+	return r ? gn_fail(err, r, "cannot watch the sockets of the node: %s", strerror(-r)) : 0;
+}
+
+int gn_loop_begin(struct gn_loop *l, struct gn_member *m, struct gn_err *err)
+{
+	return gn_steps_begin(l->steps, m, err) ?: gn_loop_resume(l, m, err);
+}
+
+int gn_loop_end(struct gn_loop *l, struct gn_member *m, bool is_killed, struct gn_err *err)
+{
+	gn_loop_suspend(l, m);
+	return gn_steps_end(l->steps, m, is_killed, err);
+}
+
+/* ---- running ---- */
+
+/* A member that has a new order takes no further step, as if its process had received a signal. */
+static int take_turn(struct gn_loop *l, struct gn_member *m, enum gn_input_source source,
+		     struct gn_member **ret_failed, struct gn_err *err)
+{
+	if (m->order && atomic_load_explicit(m->order, memory_order_relaxed) != m->obeyed) {
+		m->obeyed = GN_NONE;
+		gn_loop_suspend(l, m);
+	}
+	if (m->position == GN_NONE)
+		return 0;
+	const int r = gn_steps_take_turn(l->steps, m, source, err);
+
+	l->turns++;
+	update_timer(l, m);
+	if (r)
+		*ret_failed = m;
+	return r;
+}
+
+static gn_time next_timer(const struct gn_loop *l)
+{
+	return l->n_running ? l->timers[0].at : GN_NEVER;
+}
+
+static void measure_load(struct gn_loop *l, gn_time now)
+{
+	if (now < l->window_began + LOAD_WINDOW)
+		return;
+	l->is_loaded = l->config.batches && l->turns * BATCH_INTERVAL > now - l->window_began;
+	l->window_began = now;
+	l->turns = 0;
+}
+
+/* Return: the number of events, or -1 with errno set. */
+static int await_events(struct gn_loop *l, bool may_sleep, struct epoll_event events[TURNS])
+{
+	const gn_time now = gn_now(), next = may_sleep ? GN_MAX(next_timer(l), now) : now;
+
+	if (l->config.current)
+		atomic_store_explicit(l->config.current, GN_NONE, memory_order_relaxed);
+	measure_load(l, now);
+	if (!l->is_loaded)
+		return wait_for_events(l, events, next == GN_NEVER ? GN_NEVER : next - now);
+	const int n = wait_for_events(l, events, 0);
+
+	if (!n && next > now)
+		nanosleep(&(struct timespec){ .tv_nsec = BATCH_INTERVAL }, NULL);
+	return n;
+}
+
+int gn_loop_iterate(struct gn_loop *l, bool may_sleep, struct gn_member **ret_failed, struct gn_err *err)
+{
+	struct epoll_event events[TURNS];
+	const gn_time now = gn_now();
+	int r = 0;
+
+	*ret_failed = NULL;
+	for (unsigned i = 0; !r && i < TURNS && next_timer(l) <= now; i++)
+		r = take_turn(l, l->timers[0].member, GN_FROM_TIMERS, ret_failed, err);
+	if (r)
+		return r;
+	const int n = await_events(l, may_sleep, events);
+
+	if (n < 0)
+		return errno == EINTR ? 0 : gn_fail(err, -errno, "cannot wait for gossip datagrams: %m");
+	if (gn_steps_await_start(l->steps)) /* the timers that are due at the start come first */
+		return 0;
+	bool is_signaled = false;
+
+	for (int i = 0; i < n; i++)
+		is_signaled |= events[i].data.u64 == SIGNALS;
+	for (int i = 0; !r && i < n; i++) {
+		const uint64_t data = events[i].data.u64;
+
+		if (data != SIGNALS)
+			r = take_turn(l, &l->members[(uint32_t)data], data >> 32, ret_failed, err);
+	}
+	return r ?: is_signaled;
+}
+
+int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
+{
+	struct gn_member *failed;
+
+	gn_loop_set_start(l, start);
+	int r = gn_loop_begin(l, l->members, err);
+
+	while (!r)
+		r = gn_loop_iterate(l, true, &failed, err);
+	const int ended = gn_loop_end(l, l->members, r < 0, r < 0 ? NULL : err);
+
+	return r < 0 ? r : ended;
 }

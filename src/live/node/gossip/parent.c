@@ -90,7 +90,8 @@ static void send_signal(void *common, uint32_t node, pid_t pid, int signal)
 		atomic_store_explicit(&o->leave, 1, memory_order_relaxed);
 	if (signal == SIGCONT)
 		atomic_store_explicit(&o->resumed, gn_now(), memory_order_relaxed);
-	kill(pid, signal);
+	if (pid)
+		kill(pid, signal);
 }
 
 static void drop_next(void *common, uint32_t node, uint32_t datagrams)

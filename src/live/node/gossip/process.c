@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The startup of a gossip process: it enters its node, opens its sockets, drops its privileges and waits for
- * time zero. loop.c then runs the protocol. */
+/* The startup of a gossip process with one node: it enters the node, opens its sockets, drops its privileges
+ * and waits for time zero. loop.c then runs the protocol. shared_process.c uses the same steps. */
 #include "live/node/gossip/process.h"
 
 #include <arpa/inet.h>
@@ -14,21 +14,10 @@
 
 #include <linux/futex.h>
 
-#include "live/node/gossip/loop.h"
+#include "live/node/gossip/socket_server.h"
 #include "proto/membership/transport.h"
 #include "util/privileges.h"
 #include "util/spawn.h"
-
-struct node {
-	const struct gn_node_job *job;
-	struct gn_gossip_common *common;
-	const struct gn_shared *shared;
-	uint32_t member;
-	struct gn_node_mapping own;
-	int socket, stop_fd;
-	struct gn_ipc ipc;
-	struct gn_streams *streams; /* NULL if the run has none */
-};
 
 /* Keep standard error open in sanitizer builds, which print their reports there. */
 #if defined(__SANITIZE_ADDRESS__)
@@ -57,9 +46,8 @@ static int detach_terminal(struct gn_err *err)
 	return 0; /* @null is closed later, with all other descriptors */
 }
 
-/* Do the setup that is the same for every node. All signals get their default action except SIGINT: the
- * parent handles Ctrl-C and then sends SIGTERM. */
-static int prepare(struct gn_gossip_common *c, struct gn_err *err)
+/* All signals get their default action except SIGINT: the parent handles Ctrl-C and then sends SIGTERM. */
+int gn_gossip_set_up(struct gn_gossip_common *c, uint32_t n_members, struct gn_err *err)
 {
 	if (c->loop)
 		return 0;
@@ -77,132 +65,86 @@ static int prepare(struct gn_gossip_common *c, struct gn_err *err)
 	c->uses_tcp = gn_uses_tcp(c->topology->gossip.protocol);
 	c->has_streams = gn_has_streams(c->topology);
 	gn_addresses_init(&c->addresses, c->topology);
-	return gn_loop_new(c->topology, &c->loop, err);
+	return gn_loop_new(c->topology, n_members, &c->loop, err);
 }
 
 void gn_gossip_prepare(void *common)
 {
-	prepare(common, NULL);
+	gn_gossip_set_up(common, 1, NULL);
 }
 
-static int open_sigterm_fd(int *ret_stop_fd, struct gn_err *err)
+int gn_gossip_open_loop(struct gn_gossip_common *c, struct gn_loop_config *config, struct gn_err *err)
 {
-	sigprocmask(SIG_SETMASK, GN_SIGSET(SIGTERM), NULL);
-	*ret_stop_fd = signalfd(-1, GN_SIGSET(SIGTERM), SFD_CLOEXEC | SFD_NONBLOCK);
-	return *ret_stop_fd < 0 ? gn_fail(err, -errno, "cannot create a signalfd to receive signals: %m") : 0;
+	sigprocmask(SIG_SETMASK, GN_SIGSET(SIGTERM, GN_SIGNAL_ORDERS), NULL);
+	config->addresses = &c->addresses;
+	config->signals = signalfd(-1, GN_SIGSET(SIGTERM, GN_SIGNAL_ORDERS), SFD_CLOEXEC | SFD_NONBLOCK);
+	if (config->signals < 0)
+		return gn_fail(err, -errno, "cannot create a signalfd to receive signals: %m");
+	return gn_loop_open(c->loop, config, err);
 }
 
-static int open_socket(const struct gn_node_job *job, int *ret, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int fd = -1;
-	const int on = 1;
+/* ---- the sockets of a member ---- */
 
-	if (job->netns >= 0 && setns(job->netns, CLONE_NEWNET) < 0)
-		return gn_fail(err, -errno, "cannot enter the node's network namespace: %m");
-	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return gn_fail(err, -errno, "cannot create the gossip socket: %m");
-	if (setsockopt(fd, SOL_SOCKET, SO_TIMESTAMPNS, &on, sizeof(on)) < 0)
-		return gn_fail(err, -errno, "cannot enable receive timestamps on the gossip socket: %m");
-	gn_socket_enlarge(fd);
-	*ret = gn_steal_fd(&fd);
+static int open_datagram_socket(const struct gn_member *m, int *ret, struct gn_err *err)
+{
+	*ret = gn_member_socket(m->index, SOCK_DGRAM);
+	if (*ret < 0)
+		return gn_fail(err, -errno, "cannot create a UDP socket for gossip: %m");
+	if (setsockopt(*ret, SOL_SOCKET, SO_TIMESTAMPNS, &(int){ 1 }, sizeof(int)) < 0)
+		return gn_fail(err, -errno, "cannot enable receive timestamps on a gossip socket: %m");
 	return 0;
 }
 
-/* Bind the sockets, which makes the node reachable. */
-static int bind_sockets(struct node *n, struct gn_err *err)
+int gn_member_open(const struct gn_gossip_common *c, struct gn_member *m, struct gn_err *err)
 {
-	const struct gn_topology *t = n->job->topology;
-	const struct sockaddr_in here = {
-		.sin_family = AF_INET,
-		.sin_port = htons(t->gossip.port),
-		.sin_addr.s_addr = htonl(gn_address_of(t, n->member)),
-	};
+	const struct gn_topology *t = c->topology;
+
+	m->ipc = gn_alloc(1, sizeof(*m->ipc));
+	m->ipc->fd = -1;
+	m->ipc->has_program = t->nodes[t->gossip.members[m->index]].program != NULL;
+	int r = open_datagram_socket(m, &m->socket, err) ?: open_datagram_socket(m, &m->ipc->fd, err);
+
+	if (!r && c->uses_tcp)
+		r = gn_tcp_new(&c->addresses, m->index, &m->tcp, err);
+	if (!r && c->has_streams)
+		r = gn_streams_new(&c->addresses, m->index, &m->slice->counters, &m->streams, err);
+	return r;
+}
+
+int gn_member_bind(const struct gn_topology *t, struct gn_member *m, struct gn_err *err)
+{
+	const struct sockaddr_in here = gn_socket_address(gn_address_of(t, m->index), t->gossip.port);
 	char text[INET_ADDRSTRLEN];
 
-	prctl(PR_SET_NAME, t->nodes[n->job->node].name, 0, 0, 0);
-	if (bind(n->socket, (const struct sockaddr *)&here, sizeof(here)) < 0)
+	if (bind(m->socket, (const struct sockaddr *)&here, sizeof(here)) < 0)
 		return gn_fail(err, -errno, "cannot bind the gossip socket to %s port %d: %m",
 			       inet_ntop(AF_INET, &here.sin_addr, text, sizeof(text)), t->gossip.port);
-	const int r = n->streams       ? gn_streams_listen(n->streams, err)
-		      : n->common->tcp ? gn_tcp_listen(n->common->tcp, err)
-				       : 0;
+	const int r = m->streams ? gn_streams_listen(m->streams, err)
+		      : m->tcp	 ? gn_tcp_listen(m->tcp, err)
+				 : 0;
 
-	return r ? r : gn_ipc_bind(&n->ipc, t, n->job->node, err);
+	return r ? r : gn_ipc_bind(m->ipc, t, t->gossip.members[m->index], err);
 }
 
-/* Release what only the setup needed: the mapping of the whole shared memory, and the namespace
- * descriptor. */
-static void release_inherited(const struct node *n)
+void gn_member_close(struct gn_member *m)
 {
-	struct gn_shared all = *n->shared;
-	int netns = n->job->netns;
-
-	gn_shared_done(&all);
-	gn_close_p(&netns);
+	if (m->streams)
+		gn_streams_close(gn_steal_ptr(&m->streams), false);
+	m->tcp = gn_tcp_free(m->tcp);
+	if (m->ipc) {
+		gn_close_p(&m->ipc->fd);
+		gn_buffer_done(&m->ipc->backlog);
+	}
+	free(gn_steal_ptr(&m->ipc));
+	gn_close_p(&m->socket);
+	m->socket = -1;
 }
 
-static void attach_loop(struct node *n)
+/* ---- waiting for the start ---- */
+
+int gn_gossip_notify_ready(int fd, struct gn_err *err)
 {
-	const struct gn_loop_config config = {
-		.member = n->member,
-		.generation = n->job->generation,
-		.addresses = &n->common->addresses,
-		.own = &n->own,
-		.socket = n->socket,
-		.stop_fd = n->stop_fd,
-		.ipc = &n->ipc,
-		.tcp = n->common->tcp,
-		.streams = n->streams,
-	};
-
-	gn_loop_attach(n->common->loop, &config);
-}
-
-/* Return the process's limit on descriptors. ppoll() requires one for each descriptor that it watches. With
- * three, the standard streams leave none to open, which confines a plugin. */
-static unsigned descriptor_limit(const struct node *n)
-{
-	enum { WATCHED = 3, STANDARD = 3 };
-
-	if (n->streams)
-		return STANDARD + WATCHED + gn_streams_descriptors(n->job->topology);
-	return n->common->tcp ? STANDARD + WATCHED + GN_TCP_FDS_MAX : WATCHED;
-}
-
-static int set_up(struct node *n, struct gn_err *err)
-{
-	const struct gn_node_job *job = n->job;
-	int r = gn_die_with_parent(job->parent_pid, err);
-
-	if (!r)
-		r = prepare(n->common, err);
-	if (!r)
-		gn_close_all_but(GN_FDS(0, 1, 2, job->netns, n->shared->fd, job->ready_fd));
-	if (!r)
-		r = open_sigterm_fd(&n->stop_fd, err);
-	if (!r)
-		r = open_socket(job, &n->socket, err);
-	if (!r)
-		r = gn_ipc_open(&n->ipc, err);
-	if (!r && n->common->uses_tcp)
-		r = gn_tcp_new(&n->common->addresses, n->member, &n->common->tcp, err);
-	if (!r && n->common->has_streams)
-		r = gn_streams_new(&n->common->addresses, n->member, &n->own.slice->counters, &n->streams,
-				   err);
-	if (!r)
-		attach_loop(n);
-	if (!r && !job->standby)
-		r = bind_sockets(n, err);
-	release_inherited(n);
-	return r ? r : gn_privileges_drop(n->member, descriptor_limit(n), job->parent_pid, err);
-}
-
-static int notify_ready(int fd, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int mine = fd;
-
-	while (mine >= 0 && write(mine, "", 1) != 1) {
+	while (fd >= 0 && write(fd, "", 1) != 1) {
 		if (errno != EINTR)
 			return gn_fail(err, -errno,
 				       "cannot report to the parent process that the node is ready: %m");
@@ -220,71 +162,112 @@ static void sleep_while(const _Atomic uint32_t *futex, uint32_t value)
 	syscall(SYS_futex, futex, FUTEX_WAIT, value, NULL, NULL, 0);
 }
 
-/* Wait for the start, and return its time. A futex cannot be polled together with the signalfd, so SIGTERM
- * exits directly here, which is safe before the protocol has started. */
-static gn_time wait_for_go(const struct node *n)
+/* A futex cannot be polled together with the signalfd, so SIGTERM exits directly here, which is safe before
+ * the protocol has started. */
+gn_time gn_gossip_await_go(const struct gn_control *control, const struct gn_member *members, uint32_t n)
 {
-	const struct gn_control *control = n->own.control;
-	struct gn_slice *slice = n->own.slice;
+	const _Atomic uint32_t *restarts = &members->slice->orders.generation;
 	uint32_t go, generation;
 
 	signal(SIGTERM, exit_on_signal);
 	sigprocmask(SIG_UNBLOCK, GN_SIGSET(SIGTERM), NULL);
 	while ((go = atomic_load_explicit(&control->go, memory_order_acquire)) != GN_GO) {
-		if (go == GN_WAKE)
-			atomic_store_explicit(&slice->counters.awake, 1, memory_order_relaxed);
+		for (uint32_t i = 0; go == GN_WAKE && i < n; i++)
+			atomic_store_explicit(&members[i].slice->counters.awake, 1, memory_order_relaxed);
 		sleep_while(&control->go, go);
 	}
-	while (n->job->standby &&
-	       (generation = atomic_load_explicit(&slice->orders.generation, memory_order_acquire)) !=
-		       n->job->generation)
-		sleep_while(&slice->orders.generation, generation);
+	while ((generation = atomic_load_explicit(restarts, memory_order_acquire)) < members->generation)
+		sleep_while(restarts, generation);
 	sigprocmask(SIG_BLOCK, GN_SIGSET(SIGTERM), NULL);
 	signal(SIGTERM, SIG_DFL);
 	return atomic_load_explicit(&control->start, memory_order_relaxed);
 }
 
-static int run_node(struct node *n, struct gn_err *err)
+void gn_gossip_store_failure(struct gn_slice *slice, const struct gn_err *err)
 {
-	int r = set_up(n, err);
+	struct gn_counters *c = &slice->counters;
 
-	if (!r)
-		r = notify_ready(n->job->ready_fd, err);
-	if (r)
-		return r;
-	const gn_time start = wait_for_go(n);
-
-	r = n->job->standby ? bind_sockets(n, err) : 0;
-	return r ? r : gn_loop_run(n->common->loop, start, err);
+	snprintf(c->failure, sizeof(c->failure), "%.*s", (int)sizeof(c->failure) - 1, err->text);
 }
 
-static void store_failure(struct gn_counters *c, const struct gn_err *err)
+/* ---- a process with one node ---- */
+
+/* Make the node reachable. */
+static int bind_node(const struct gn_node_job *job, struct gn_member *m, struct gn_err *err)
 {
-	snprintf(c->failure, sizeof(c->failure), "%.*s", (int)sizeof(c->failure) - 1, err->text);
+	prctl(PR_SET_NAME, job->topology->nodes[job->node].name, 0, 0, 0);
+	return gn_member_bind(job->topology, m, err);
+}
+
+/* Return the process's limit on descriptors. The standard streams alone leave none to open, which confines a
+ * plugin. */
+static unsigned descriptor_limit(const struct gn_gossip_common *c)
+{
+	enum { OWN = 4, STANDARD = 3 };
+
+	if (c->has_streams)
+		return STANDARD + OWN + gn_streams_descriptors(c->topology);
+	return c->uses_tcp ? STANDARD + OWN + GN_TCP_FDS_MAX : STANDARD;
+}
+
+static int enter_node(struct gn_gossip_common *c, const struct gn_node_job *job,
+		      const struct gn_node_mapping *own, struct gn_err *err)
+{
+	struct gn_member *m = gn_loop_members(c->loop);
+	GN_CLEANUP(gn_close_p) int netns = job->netns;
+
+	m->index = job->topology->nodes[job->node].member;
+	m->generation = job->generation;
+	m->slice = own->slice;
+	gn_close_all_but(GN_FDS(0, 1, 2, netns, c->shared.fd, job->ready_fd));
+	gn_shared_done(&c->shared);
+	if (netns >= 0 && setns(netns, CLONE_NEWNET) < 0)
+		return gn_fail(err, -errno, "cannot enter the node's network namespace: %m");
+	const int r = gn_gossip_open_loop(c, &(struct gn_loop_config){ .memory = own }, err)
+			      ?: gn_member_open(c, m, err);
+
+	if (r)
+		return r;
+	gn_loop_warm_up(c->loop, m);
+	return job->standby ? 0 : bind_node(job, m, err);
+}
+
+static int run_node(struct gn_gossip_common *c, const struct gn_node_job *job,
+		    const struct gn_node_mapping *own, struct gn_err *err)
+{
+	int ready = job->ready_fd;
+	int r = gn_die_with_parent(job->parent_pid, err) ?: gn_gossip_set_up(c, 1, err);
+
+	if (!r)
+		r = enter_node(c, job, own, err);
+	if (r)
+		return r;
+	struct gn_member *m = gn_loop_members(c->loop);
+
+	r = gn_privileges_drop(m->index, descriptor_limit(c), job->parent_pid, err)
+		    ?: gn_gossip_notify_ready(ready, err);
+	gn_close_p(&ready);
+	if (r)
+		return r;
+	const gn_time start = gn_gossip_await_go(own->control, m, 1);
+
+	r = job->standby ? bind_node(job, m, err) : 0;
+	return r ? r : gn_loop_run(c->loop, start, err);
 }
 
 int gn_gossip_main(void *common, const struct gn_node_job *job)
 {
 	struct gn_gossip_common *c = common;
-	struct node n = {
-		.job = job,
-		.common = c,
-		.shared = &c->shared,
-		.member = job->topology->nodes[job->node].member,
-		.socket = -1,
-		.stop_fd = -1,
-		.ipc.fd = -1,
-	};
+	const uint32_t member = job->topology->nodes[job->node].member;
+	struct gn_node_mapping own;
 	struct gn_err err = { .text = "" };
-	n.ipc.has_program = job->topology->nodes[job->node].program != NULL;
-	int r = gn_node_mapping_init(&n.own, n.shared, n.member, &err);
 
-	if (r) {
-		store_failure(&gn_shared_slice(n.shared, n.member)->counters, &err);
+	if (gn_node_mapping_init(&own, &c->shared, member, &err)) {
+		gn_gossip_store_failure(gn_shared_slice(&c->shared, member), &err);
 		return EXIT_FAILURE;
 	}
-	r = run_node(&n, &err);
-	if (r)
-		store_failure(&n.own.slice->counters, &err);
-	return r ? EXIT_FAILURE : EXIT_SUCCESS;
+	if (!run_node(c, job, &own, &err))
+		return EXIT_SUCCESS;
+	gn_gossip_store_failure(own.slice, &err);
+	return EXIT_FAILURE;
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The gossip process: runs one protocol instance in its node's network namespace. parent.c controls it. */
+/* The gossip process: runs the protocol of one node in that node's network namespace, or those of many nodes
+ * (shared_process.h). parent.c controls it. */
 #pragma once
 
-#include "live/node/addresses.h"
+#include "live/node/gossip/loop.h"
 #include "live/node/process.h"
-#include "live/node/shared.h"
+
+#define GN_SIGNAL_ORDERS SIGUSR1 /* tells a shared process that it has new orders */
 
 extern const struct gn_process_type gn_gossip_process;
 
@@ -19,7 +21,6 @@ struct gn_gossip_common {
 	bool uses_tcp, has_streams;
 	struct gn_addresses addresses;
 	struct gn_loop *loop;
-	struct gn_tcp *tcp; /* only in a gossip process; NULL if the protocol uses only UDP */
 };
 
 /**
@@ -39,3 +40,25 @@ int gn_gossip_main(void *common, const struct gn_node_job *job);
  * process touches costs a page fault. After a failure, each process tries again and reports the error.
  * @common is a struct gn_gossip_common. */
 void gn_gossip_prepare(void *common);
+
+/* ---- the steps that all gossip processes take, in this order; those with @err return 0 or -Exxx ---- */
+
+/* Do the setup that is the same for every node, and create c->loop, unless that exists. */
+int gn_gossip_set_up(struct gn_gossip_common *c, uint32_t n_members, struct gn_err *err);
+
+/* Fill in the addresses and the signalfd of @config, and open c->loop with it. */
+int gn_gossip_open_loop(struct gn_gossip_common *c, struct gn_loop_config *config, struct gn_err *err);
+
+/* Create the sockets of @m; bind them, which makes the node reachable; close them, also after a failure. */
+int gn_member_open(const struct gn_gossip_common *c, struct gn_member *m, struct gn_err *err);
+int gn_member_bind(const struct gn_topology *t, struct gn_member *m, struct gn_err *err);
+void gn_member_close(struct gn_member *m);
+
+/* Report one ready node on @fd, unless that is -1. */
+int gn_gossip_notify_ready(int fd, struct gn_err *err);
+
+/* Wait until the run has a start time, and return that time. A process that was forked in advance for a
+ * restart also waits for that restart. */
+gn_time gn_gossip_await_go(const struct gn_control *control, const struct gn_member *members, uint32_t n);
+
+void gn_gossip_store_failure(struct gn_slice *slice, const struct gn_err *err);

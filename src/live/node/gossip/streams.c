@@ -82,7 +82,7 @@ static int reset_on_close(int fd, bool reset)
 static int open_socket(const struct gn_streams *s, struct gn_err *err)
 {
 	const char *algorithm = s->topology->gossip.congestion_control == GN_RENO ? "reno" : "cubic";
-	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open();
+	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open(s->member);
 
 	if (fd < 0 || reset_on_close(fd, true) < 0 || set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1) < 0)
 		return gn_fail(err, -errno, "cannot create a TCP socket for a stream: %m");

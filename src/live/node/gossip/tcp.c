@@ -2,6 +2,7 @@
 #include "live/node/gossip/tcp.h"
 
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 
 #include "live/node/gossip/tcp_socket.h"
@@ -10,6 +11,7 @@
 #define TIMEOUT (10 * GN_SEC) /* lifetime of a connection: TCPTimeout of hashicorp/memberlist */
 
 enum {
+	EVENT_BATCH = 32,
 	LENGTH = 2,
 	FRAME_MAX = LENGTH + GN_DATAGRAM_MAX,
 	TURN_MAX = 1 << 20, /* bytes; more than the largest member table and the events of a sync */
@@ -18,6 +20,7 @@ enum {
 struct connection {
 	int fd; /* -1: closed, and about to be removed */
 	uint32_t peer;
+	uint32_t watched; /* epoll events */
 	bool accepted;
 	bool has_turn; /* messages were queued, and the end of the turn was not */
 	gn_time expires;
@@ -31,7 +34,8 @@ struct connection {
 struct gn_tcp {
 	const struct gn_addresses *addresses;
 	uint32_t member;
-	int listener;
+	int listener, epoll;
+	uint32_t listener_watched; /* epoll events */
 	unsigned n, n_accepted;
 	unsigned n_new;		      /* the last connections, which were opened since gn_tcp_flush() */
 	struct connection *receiving; /* the connection whose message the protocol is handling, or NULL */
@@ -42,13 +46,16 @@ struct gn_tcp {
 
 int gn_tcp_new(const struct gn_addresses *addresses, uint32_t member, struct gn_tcp **ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open();
+	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open(member);
+	const int epoll = fd < 0 ? -1 : epoll_create1(EPOLL_CLOEXEC);
 
-	if (fd < 0)
-		return gn_fail(err, fd, "cannot create the gossip process's TCP socket: %s", strerror(-fd));
+	if (epoll < 0)
+		return gn_fail(err, -errno, "cannot create the gossip process's TCP socket: %m");
 	struct gn_tcp *t = gn_alloc(1, sizeof(*t));
 
-	*t = (struct gn_tcp){ .addresses = addresses, .member = member, .listener = gn_steal_fd(&fd) };
+	*t = (struct gn_tcp){
+		.addresses = addresses, .member = member, .listener = gn_steal_fd(&fd), .epoll = epoll
+	};
 	*ret = t;
 	return 0;
 }
@@ -72,8 +79,22 @@ static struct connection *add(struct gn_tcp *t, int *fd, uint32_t peer, bool acc
 	return c;
 }
 
-static void disconnect(struct connection *c)
+/* Change the events for which @fd is watched from *@watched to @events. Return: whether that succeeded. */
+static bool watch(const struct gn_tcp *t, int fd, struct connection *c, uint32_t *watched, uint32_t events)
 {
+	const int operation = !events ? EPOLL_CTL_DEL : *watched ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
+
+	if (events != *watched &&
+	    epoll_ctl(t->epoll, operation, fd, &(struct epoll_event){ events, .data.ptr = c }) < 0)
+		return false;
+	*watched = events;
+	return true;
+}
+
+/* Closing would not end the watch while the socket server still has a copy of the descriptor. */
+static void disconnect(const struct gn_tcp *t, struct connection *c)
+{
+	watch(t, c->fd, c, &c->watched, 0);
 	gn_close_p(&c->fd);
 	c->fd = -1;
 }
@@ -101,9 +122,10 @@ struct gn_tcp *gn_tcp_free(struct gn_tcp *t)
 	if (!t)
 		return NULL;
 	for (unsigned i = 0; i < t->n; i++)
-		disconnect(t->connections[i]);
+		disconnect(t, t->connections[i]);
 	remove_closed(t);
 	gn_close_p(&t->listener);
+	gn_close_p(&t->epoll);
 	free(t);
 	return NULL;
 }
@@ -112,7 +134,7 @@ static struct connection *connect_to(struct gn_tcp *t, uint32_t peer, gn_time no
 {
 	if (t->n - t->n_accepted == GN_TCP_CONNECTIONS_MAX)
 		return NULL;
-	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open();
+	GN_CLEANUP(gn_close_p) int fd = gn_tcp_socket_open(t->member);
 
 	if (fd < 0 || gn_tcp_socket_connect(fd, t->addresses->topology, t->member, peer))
 		return NULL;
@@ -195,13 +217,13 @@ static bool wants_to_write(const struct connection *c)
 	return c->fd >= 0 && c->out_size && !c->has_turn;
 }
 
-static void write_some(struct connection *c, const struct gn_tcp_callbacks *cb)
+static void write_some(const struct gn_tcp *t, struct connection *c, const struct gn_tcp_callbacks *cb)
 {
 	const ssize_t n = send(c->fd, c->out + c->written, c->out_size - c->written, MSG_NOSIGNAL);
 
 	if (n < 0) {
 		if (errno != EAGAIN && errno != EINTR)
-			disconnect(c);
+			disconnect(t, c);
 		return;
 	}
 	c->written += (size_t)n;
@@ -229,7 +251,7 @@ static size_t handle_frames(struct gn_tcp *t, struct connection *c, const struct
 
 		if (size > GN_DATAGRAM_MAX) {
 			cb->malformed(cb->context);
-			disconnect(c);
+			disconnect(t, c);
 			break;
 		}
 		if (c->in_size - at < LENGTH + size)
@@ -239,7 +261,7 @@ static size_t handle_frames(struct gn_tcp *t, struct connection *c, const struct
 		else if (c->has_turn)
 			end_turn(c);
 		else
-			disconnect(c);
+			disconnect(t, c);
 		at += LENGTH + size;
 	}
 	t->receiving = NULL;
@@ -252,7 +274,7 @@ static void read_some(struct gn_tcp *t, struct connection *c, const struct gn_tc
 
 	if (n <= 0) {
 		if (!n || (errno != EAGAIN && errno != EINTR))
-			disconnect(c);
+			disconnect(t, c);
 		return;
 	}
 	c->in_size += (size_t)n;
@@ -264,33 +286,43 @@ static void read_some(struct gn_tcp *t, struct connection *c, const struct gn_tc
 
 /* ---- polling ---- */
 
-unsigned gn_tcp_prepare_poll(struct gn_tcp *t, struct pollfd *fds, gn_time *wake)
+gn_time gn_tcp_update(struct gn_tcp *t, gn_time now)
 {
-	remove_closed(t);
+	gn_time next = GN_NEVER;
+
 	for (unsigned i = 0; i < t->n; i++) {
-		const struct connection *c = t->connections[i];
-
-		fds[i] = (struct pollfd){ .fd = c->fd, .events = wants_to_write(c) ? POLLOUT : POLLIN };
-		*wake = GN_MIN(*wake, c->expires);
-	}
-	fds[t->n] = (struct pollfd){ .fd = t->n_accepted < GN_TCP_CONNECTIONS_MAX ? t->listener : -1,
-				     .events = POLLIN };
-	return t->n + 1;
-}
-
-void gn_tcp_dispatch(struct gn_tcp *t, const struct gn_tcp_callbacks *cb, const struct pollfd *fds,
-		     unsigned n, gn_time now)
-{
-	for (unsigned i = 0; i + 1 < n; i++) {
 		struct connection *c = t->connections[i];
 
-		if (fds[i].revents && !wants_to_write(c))
-			read_some(t, c, cb);
-		if (fds[i].revents && wants_to_write(c))
-			write_some(c, cb);
-		if (c->expires <= now)
-			disconnect(c);
+		if (c->fd >= 0 && c->expires > now &&
+		    watch(t, c->fd, c, &c->watched, wants_to_write(c) ? EPOLLOUT : EPOLLIN))
+			next = GN_MIN(next, c->expires);
+		else
+			disconnect(t, c);
 	}
-	if (fds[n - 1].revents)
-		accept_some(t, cb, now);
+	remove_closed(t);
+	watch(t, t->listener, NULL, &t->listener_watched,
+	      t->n_accepted < GN_TCP_CONNECTIONS_MAX ? EPOLLIN : 0);
+	return next;
+}
+
+int gn_tcp_fd(const struct gn_tcp *t)
+{
+	return t->epoll;
+}
+
+void gn_tcp_dispatch(struct gn_tcp *t, const struct gn_tcp_callbacks *cb, gn_time now)
+{
+	struct epoll_event events[EVENT_BATCH];
+	const int n = epoll_wait(t->epoll, events, EVENT_BATCH, 0);
+
+	for (int i = 0; i < n; i++) {
+		struct connection *c = events[i].data.ptr;
+
+		if (!c)
+			accept_some(t, cb, now);
+		if (c && !wants_to_write(c))
+			read_some(t, c, cb);
+		if (c && wants_to_write(c))
+			write_some(t, c, cb);
+	}
 }

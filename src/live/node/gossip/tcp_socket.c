@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "live/node/gossip/socket_server.h"
 #include "live/node/socket.h"
 
 enum { BACKLOG = 4096 };
@@ -19,9 +20,9 @@ static int enable(int fd, int level, int option)
 	return setsockopt(fd, level, option, &(int){ 1 }, sizeof(int));
 }
 
-int gn_tcp_socket_open(void)
+int gn_tcp_socket_open(uint32_t member)
 {
-	GN_CLEANUP(gn_close_p) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	GN_CLEANUP(gn_close_p) int fd = gn_member_socket(member, SOCK_STREAM);
 
 	return fd < 0 || enable(fd, IPPROTO_TCP, TCP_NODELAY) < 0 ? -errno : gn_steal_fd(&fd);
 }

@@ -5,8 +5,9 @@
 #include "live/node/addresses.h"
 #include "util/err.h"
 
-/* Create a socket with TCP_NODELAY, which is Go's default. Return: the socket, or -errno. */
-int gn_tcp_socket_open(void);
+/* Create a socket of @member with TCP_NODELAY, which is Go's default. Return: the socket, or -errno, which is
+ * also left in errno. */
+int gn_tcp_socket_open(uint32_t member);
 
 /* Make @fd accept connections on the gossip port of the member @self. Return: 0 or -Exxx. */
 int gn_tcp_socket_listen(int fd, const struct gn_topology *t, uint32_t self, struct gn_err *err);

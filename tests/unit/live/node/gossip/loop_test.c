@@ -61,7 +61,6 @@ static void set_up_life(struct fixture *p, const struct gn_topology *t, gn_dur s
 {
 	const struct sockaddr_in here = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	const struct itimerspec end = { .it_value = gn_timespec(stop_after) };
-	struct gn_streams *streams = NULL;
 	struct gn_err err;
 
 	*p = (struct fixture){ .socket = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0),
@@ -70,18 +69,20 @@ static void set_up_life(struct fixture *p, const struct gn_topology *t, gn_dur s
 	assert_int_equal(gn_shared_init(&p->shared, 2, CAPACITY, &err), 0);
 	assert_int_equal(gn_node_mapping_init(&p->own, &p->shared, 0, &err), 0);
 	gn_addresses_init(&p->addresses, t);
-	if (gn_has_streams(t) && gn_streams_new(&p->addresses, 0, &p->own.slice->counters, &streams, &err))
-		fail_msg("%s", err.text);
-	const struct gn_loop_config config = { .streams = streams,
-					       .addresses = &p->addresses,
-					       .own = &p->own,
-					       .socket = p->socket,
-					       .stop_fd = p->stop,
-					       .generation = life };
+	const struct gn_loop_config config = { .addresses = &p->addresses,
+					       .memory = &p->own,
+					       .signals = p->stop };
 
-	if (gn_loop_new(t, &p->loop, &err))
+	if (gn_loop_new(t, 1, &p->loop, &err) || gn_loop_open(p->loop, &config, &err))
 		fail_msg("%s", err.text);
-	gn_loop_attach(p->loop, &config);
+	struct gn_member *m = gn_loop_members(p->loop);
+
+	m->slice = p->own.slice;
+	m->socket = p->socket;
+	m->generation = life;
+	if (gn_has_streams(t) && gn_streams_new(&p->addresses, 0, &m->slice->counters, &m->streams, &err))
+		fail_msg("%s", err.text);
+	gn_loop_warm_up(p->loop, m);
 	assert_int_equal(timerfd_settime(p->stop, 0, &end, NULL), 0);
 }
 
