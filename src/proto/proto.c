@@ -38,14 +38,27 @@ bool gn_calls_are_plain(const struct gn_protocol *p, const struct gn_cluster *c,
 	const bool pushes = p == &gn_push || p == &gn_push_pull, pulls = p == &gn_pull || p == &gn_push_pull;
 	const size_t record = GN_WIRE_RECORD_HEADER + payload;
 
-	if ((!pushes && !pulls) || c->max_events != 1 || c->avoid_last || c->forget_after ||
-	    c->lost_interest_ppm)
+	if ((!pushes && !pulls) || c->max_events != 1 || c->avoid_last)
 		return false;
-	ret->call[false] = pulls ? GN_WIRE_HEADER + GN_WIRE_DIGEST_HEADER : 0;
-	ret->call[true] = GN_WIRE_HEADER + (pulls ? GN_WIRE_DIGEST_HEADER + 1 : 0) + (pushes ? record : 0);
+	ret->call[GN_UNINFORMED] = pulls ? GN_WIRE_HEADER + GN_WIRE_DIGEST_HEADER : 0;
+	ret->call[GN_SPREADING] =
+		GN_WIRE_HEADER + (pulls ? GN_WIRE_DIGEST_HEADER + 1 : 0) + (pushes ? record : 0);
+	ret->call[GN_STOPPED] = pulls ? GN_WIRE_HEADER + GN_WIRE_DIGEST_HEADER + 1 : 0;
 	ret->reply = pulls ? GN_WIRE_HEADER + record : 0;
 	ret->pushes = pushes;
 	return true;
+}
+
+uint64_t gn_plain_calls_forget(const struct gn_cluster *c, uint32_t first, uint64_t callers, uint32_t *rounds)
+{
+	uint64_t stopping = 0;
+
+	for (; callers; callers &= callers - 1) {
+		const uint32_t i = (uint32_t)__builtin_ctzll(callers);
+
+		stopping |= (uint64_t)stops_forwarding(c, 0, first + i, rounds[first + i]++) << i;
+	}
+	return stopping;
 }
 
 /* Plugins cannot use the names of built-in protocols, except swim, which is therefore compared by address. */

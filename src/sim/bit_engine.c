@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Fast, multithreaded engine for large round-based runs of push, pull and push-pull with a single event, no
- * loss or duplication, and only the coverage curve recorded. A member then reduces to one bit and a datagram
- * to its size (see gn_calls_are_plain()), so the protocol code is not run. The result equals that of
- * round_engine.c exactly, including the step count; tests/unit/sim/sim_test.c checks this. */
+ * loss or duplication, and only the coverage curve recorded. A member then reduces to one bit, plus a bit
+ * and a counter for `forget`, and a datagram to its size (see gn_calls_are_plain()), so the protocol code is
+ * not run. The result equals that of round_engine.c exactly, including the step count;
+ * tests/unit/sim/sim_test.c checks this. */
 #include <endian.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -27,8 +28,8 @@ _Static_assert((CARRY - 1) * THREADS_MAX <= UINT8_MAX, "the sum of the threads' 
 /* A worker thread and its counts for the current round. */
 struct worker {
 	struct survey *survey;
-	uint8_t *received;   /* per member */
-	uint64_t callers[2]; /* indexed by whether the caller was informed */
+	uint8_t *received; /* per member */
+	uint64_t callers[GN_PLAIN_STATES];
 };
 
 /*
@@ -43,6 +44,9 @@ struct survey {
 	uint32_t groups;
 	_Atomic uint32_t next; /* first unclaimed group */
 	uint64_t *busy;
+	uint64_t *spreading;	   /* the members of @knew that had not stopped before this round */
+	uint64_t *stopped;	   /* as of the end of this round */
+	uint32_t *rounds;	   /* per member: see gn_plain_calls_forget(); touched only with `forget` */
 	_Atomic uint32_t *carried; /* per member; touched only if the overlay has hubs */
 	atomic_bool has_carried;
 	unsigned n, working; /* workers allocated, and workers active in this round */
@@ -55,6 +59,9 @@ static struct survey *survey_free(struct survey *v)
 		free(v->workers[i].received);
 	free(v->carried);
 	free(v->busy);
+	free(v->spreading);
+	free(v->stopped);
+	free(v->rounds);
 	free(v);
 	return NULL;
 }
@@ -73,7 +80,10 @@ static struct survey *survey_new(struct gn_simulation *s, const struct gn_plain_
 	v->n = threads ? GN_MIN(threads, (unsigned)THREADS_MAX) : 1;
 	v->busy = calloc(v->groups, sizeof(*v->busy));
 	v->carried = gn_sim_allocate(members * sizeof(*v->carried), true);
-	bool allocated = v->busy && v->carried;
+	v->spreading = calloc(v->groups, sizeof(*v->spreading));
+	v->stopped = calloc(v->groups, sizeof(*v->stopped));
+	v->rounds = gn_sim_allocate(members * sizeof(*v->rounds), false);
+	bool allocated = v->busy && v->carried && v->spreading && v->stopped && v->rounds;
 
 	for (unsigned i = 0; i < v->n && allocated; i++) {
 		v->workers[i].survey = v;
@@ -142,7 +152,7 @@ static void survey_group(struct worker *me, uint32_t group)
 	const struct survey *v = me->survey;
 	const struct gn_simulation *s = v->s;
 	const uint32_t first = group * GROUP, n = GN_MIN((uint32_t)GROUP, s->cluster.members - first);
-	const uint64_t knows = v->knew[group];
+	const uint64_t knows = v->knew[group], spreads = knows & ~v->stopped[group];
 	struct gn_random before[GROUP];
 	uint32_t peers_drawn[GROUP];
 	uint64_t calling = 0, busy = 0;
@@ -152,13 +162,17 @@ static void survey_group(struct worker *me, uint32_t group)
 	memcpy(before, &s->randoms[first], n * sizeof(*before));
 	for (uint32_t i = 0; i < s->cluster.fanout; i++) {
 		calling = draw(me, first, n, peers_drawn);
-		const uint64_t senders = v->calls->call[false] ? calling : calling & knows;
+		const uint64_t senders = v->calls->call[GN_UNINFORMED] ? calling : calling & spreads;
 
 		busy |= senders & (knows ^ visit(me, senders, peers_drawn));
 	}
 	v->busy[group] = busy;
-	me->callers[false] += (unsigned)__builtin_popcountll(calling & ~knows);
-	me->callers[true] += (unsigned)__builtin_popcountll(calling & knows);
+	v->spreading[group] = spreads;
+	if (s->cluster.forget_after || s->cluster.lost_interest_ppm)
+		v->stopped[group] |= gn_plain_calls_forget(&s->cluster, first, calling & spreads, v->rounds);
+	me->callers[GN_UNINFORMED] += (unsigned)__builtin_popcountll(calling & ~knows);
+	me->callers[GN_SPREADING] += (unsigned)__builtin_popcountll(calling & spreads);
+	me->callers[GN_STOPPED] += (unsigned)__builtin_popcountll(calling & knows & ~spreads);
 	for (; busy; busy &= busy - 1)
 		s->randoms[first + __builtin_ctzll(busy)] = before[__builtin_ctzll(busy)];
 }
@@ -281,10 +295,9 @@ static const uint64_t *survey_round(struct survey *v, const uint64_t *knew)
 	for (unsigned i = 1; i < n; i++)
 		pthread_join(threads[i], NULL);
 	v->working = n;
-	for (unsigned i = 0; i < n; i++) {
-		count_calls(s, v->workers[i].callers[false], v->calls->call[false]);
-		count_calls(s, v->workers[i].callers[true], v->calls->call[true]);
-	}
+	for (unsigned i = 0; i < n; i++)
+		for (unsigned state = 0; state < GN_PLAIN_STATES; state++)
+			count_calls(s, v->workers[i].callers[state], v->calls->call[state]);
 	const uint32_t most = max_received(v);
 
 	s->result->largest_in_degree = GN_MAX(s->result->largest_in_degree, most);
@@ -305,8 +318,8 @@ struct members {
 struct bits {
 	struct gn_plain_calls calls;
 	struct survey *survey;
-	/* One entry per effective call in the current block. @called: uninformed members called by an
-	 * informed one. @asking: uninformed members that call an informed one. */
+	/* One entry per effective call in the current block. @called: uninformed members called by a
+	 * spreading one. @asking: uninformed members that call a spreading one. */
 	struct members called, asking;
 	uint64_t knew[]; /* copy of gn_simulation.known from before the round */
 };
@@ -363,20 +376,25 @@ static size_t draw_block(const struct gn_simulation *s, const uint64_t *busy, ui
 	return n;
 }
 
-/* Keep only those of the @n calls that have an effect. */
-static void filter_block(const struct gn_simulation *s, size_t n)
+/* Count those of the @n calls that are a step of the protocol, and keep only those that have an effect. */
+static void filter_block(struct gn_simulation *s, size_t n)
 {
 	struct bits *b = s->state;
-	size_t called = 0, asking = 0;
+	const uint64_t *spreading = b->survey->spreading;
+	size_t called = 0, asking = 0, steps = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		const uint32_t from = b->asking.at[i], to = b->called.at[i];
+		const unsigned tells = bit(b->knew, from) > bit(s->known, to);
+		const unsigned asks = bit(b->knew, from) < bit(b->knew, to);
 
 		b->called.at[called] = to;
 		b->asking.at[asking] = from;
-		called += bit(b->knew, from) > bit(s->known, to);
-		asking += bit(b->knew, from) < bit(b->knew, to);
+		called += tells & bit(spreading, from);
+		asking += asks & bit(spreading, to);
+		steps += tells | asks;
 	}
+	s->steps += steps;
 	b->called.n = called;
 	b->asking.n = asking;
 }
@@ -387,7 +405,6 @@ static void deliver_block(struct gn_simulation *s)
 {
 	const struct bits *b = s->state;
 
-	s->steps += b->called.n + b->asking.n;
 	for (size_t i = 0; b->calls.pushes && i < b->called.n; i++)
 		learn(s, b->called.at[i]);
 	s->sent += b->asking.n;

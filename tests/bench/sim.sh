@@ -21,9 +21,11 @@ Y
 }
 topology rounds 0ms >rounds.yaml
 topology periodic 100ms >events.yaml
-# The same rounds, but through the protocol's own code instead of the fast path for the simplest runs. The run
-# ends before any member forgets.
+# The same rounds with both forms of `forget`. The first run ends before any member forgets.
 topology 'rounds, forget: {after: 255}' 0ms >forgetting.yaml
+topology 'rounds, forget: {lost_interest: 0.1}' 0ms >losing-interest.yaml
+# With `memory`, the rounds go through the protocol's own code instead of the fast path for the simplest runs.
+topology 'rounds, memory: true' 0ms >remembering.yaml
 
 # measured COMMAND...: print the CPU seconds of all threads, the peak memory in KiB, and the wall-clock
 # seconds.
@@ -59,7 +61,9 @@ beside() {
 
 beside rounds sim_rounds_loop 1000000 1.0 32
 beside rounds sim_times_loop 1000000 2.5 32
-beside forgetting sim_rounds_loop 1000000 8 64
+beside forgetting sim_rounds_loop 1000000 2 32
+beside losing-interest sim_rounds_loop 1000000 2 32
+beside remembering sim_rounds_loop 1000000 8 64
 beside events sim_events_loop 1000000 0.35 200
 at_million=$per_event
 # From 10^5 to 10^6 members, log n grows by a fifth and the data outgrows the CPU caches. Nothing else may

@@ -77,29 +77,23 @@ uint32_t gn_draw_another(const struct gn_cluster *c, const struct gn_input *in, 
 	return partner;
 }
 
-/*
- * Stop forwarding events as `forget:` specifies, regardless of what the peers knew (the "blind" variant in
- * Demers et al., PODC 1987, section 1.4). The coin is a hash, because the choice of peers must depend only
- * on the seed and the round.
- */
+/* Count a round of forwarding @event, and stop forwarding it if `forget:` says so. */
+GN_HOT void age(struct gn_rumors t, const struct gn_input *in, uint32_t event)
+{
+	struct gn_rumor *r = rumor_of(t, event);
+
+	if (r->size_and_flags & FORGOTTEN ||
+	    !stops_forwarding(t.cluster, event, in->self, r->next_or_rounds++))
+		return;
+	r->size_and_flags |= FORGOTTEN;
+	if (t.cluster->clock == GN_CLOCK_ROUNDS)
+		r->next_or_rounds = in->round; /* see is_silent() */
+}
+
 static void forget(struct gn_rumors t, const struct gn_input *in)
 {
-	const struct gn_cluster *c = t.cluster;
-
-	for (uint32_t e = next_settled(t, 0); e != c->max_events; e = next_settled(t, e + 1)) {
-		struct gn_rumor *r = rumor_of(t, e);
-
-		if (gn_rumors_is_forgotten(t, e))
-			continue;
-		uint64_t draw = gn_hash(gn_hash(c->seed, e), (uint64_t)in->self << 32 | r->next_or_rounds++);
-
-		if (r->next_or_rounds == c->forget_after ||
-		    (draw >> 32) * 1000000 >> 32 < c->lost_interest_ppm)
-			gn_rumors_forget(t, e);
-		/* Record the round in which the event was forgotten: see is_silent(). */
-		if (c->clock == GN_CLOCK_ROUNDS && gn_rumors_is_forgotten(t, e))
-			r->next_or_rounds = in->round;
-	}
+	for (uint32_t e = next_settled(t, 0); e != t.cluster->max_events; e = next_settled(t, e + 1))
+		age(t, in, e);
 }
 
 /* The content of one round's calls. */
@@ -324,6 +318,8 @@ GN_HOT void act_fast(struct gn_rumors t, const struct call_templates *u, const b
 			size += put_record(data + size, &r);
 		out->send(out->host, to, data, size);
 	} while (--left);
+	if (knows && (c->forget_after || c->lost_interest_ppm))
+		age(t, in, 0);
 }
 
 uint32_t gn_exchange_rounds(const struct gn_cluster *c, const struct gn_exchange *x,
@@ -331,7 +327,7 @@ uint32_t gn_exchange_rounds(const struct gn_cluster *c, const struct gn_exchange
 {
 	const bool pulls = x->directions & GN_EXCHANGE_PULL && !x->calls && c->clock == GN_CLOCK_ROUNDS &&
 			   !c->avoid_last;
-	const bool tells = has_few(c) && !c->forget_after && !c->lost_interest_ppm;
+	const bool tells = has_few(c);
 	const uint32_t most = GN_STEP_DATAGRAMS_MAX / c->fanout;
 	struct gn_rumors t = rumors_of(c, x, m->heads, m->bodies);
 	uint32_t self = in->self, end = m->end - self <= most ? m->end : self + most;

@@ -11,6 +11,23 @@ GN_HOT void count_transmission(struct gn_rumor *r)
 }
 
 /*
+ * Return true if @member stops forwarding @event after a round, which is preceded by @rounds others in which
+ * it has forwarded the event. `forget:` disregards what the peers knew (the "blind" variant in Demers et al.,
+ * PODC 1987, section 1.4). The coin is a hash, because the choice of peers must depend only on the seed and
+ * the round.
+ */
+GN_HOT bool stops_forwarding(const struct gn_cluster *c, uint32_t event, uint32_t member, uint32_t rounds)
+{
+	if (rounds + 1 == c->forget_after)
+		return true;
+	if (!c->lost_interest_ppm)
+		return false;
+	const uint64_t draw = gn_hash(gn_hash(c->seed, event), (uint64_t)member << 32 | rounds);
+
+	return (draw >> 32) * 1000000 >> 32 < c->lost_interest_ppm;
+}
+
+/*
  * Return true if the member must not send @event because it has stopped forwarding (forgotten) it. There
  * is one exception with synchronous rounds, where a round must depend only on the state before it: an
  * event that was forgotten during the current round is still sent in reply to a peer's request @asked.

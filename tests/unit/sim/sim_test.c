@@ -277,13 +277,16 @@ static void bits_are_as_the_protocol_with_any_threads(void **state GN_UNUSED)
 {
 	static const char *const names[] = { "push-pull", "pull", "push" };
 	static const struct {
-		uint32_t fanout, size;
+		uint32_t fanout, size, forget_after, lost_interest_ppm;
 		gn_time at, duration;
 		bool hubs;
 	} cases[] = {
 		{ .fanout = 1, .duration = 60 * GN_SEC },
 		{ .fanout = 3, .size = 20, .at = GN_SEC * 3 / 2, .duration = GN_SEC * 19 / 2 },
 		{ .fanout = 2, .at = 2 * GN_SEC, .duration = 6 * GN_SEC, .hubs = true },
+		{ .fanout = 2, .size = 20, .at = GN_SEC, .duration = 16 * GN_SEC, .forget_after = 2 },
+		{ .fanout = 3, .duration = 14 * GN_SEC, .lost_interest_ppm = 400000 },
+		{ .fanout = 2, .duration = 8 * GN_SEC, .forget_after = 3, .hubs = true },
 	};
 
 	for (size_t i = 0; i < 3 * GN_ARRAY_LEN(cases); i++) {
@@ -291,6 +294,8 @@ static void bits_are_as_the_protocol_with_any_threads(void **state GN_UNUSED)
 
 		make_setting(&s, gn_protocol_find(names[i % 3]), MANY, GN_CLOCK_ROUNDS);
 		s.t.gossip.fanout = cases[i / 3].fanout;
+		s.t.gossip.forget_after = cases[i / 3].forget_after;
+		s.t.gossip.lost_interest_ppm = cases[i / 3].lost_interest_ppm;
 		s.t.duration = cases[i / 3].duration;
 		s.events[0].at = cases[i / 3].at;
 		s.events[0].size = cases[i / 3].size;
