@@ -2,6 +2,7 @@
 #include "store/fault_log.h"
 
 #include <string.h>
+#include <sys/queue.h>
 
 #include "store/separation.h"
 #include "topo/schedule/components.h"
@@ -14,22 +15,27 @@ enum {
 	NETWORK_NODES_MAX = 10000, /* in a larger topology, network faults have no rows in `fault_node` */
 };
 
+/* The rows that the same actions can end form a family. Each kind of fault is one, and so are these. */
+enum { POWER_LOSSES = GN_FAULT_KINDS, PORT_FAULTS, FAMILIES };
+
 /* A row of the table `fault`. */
 struct row {
 	const struct gn_action *action;
 	uint32_t id;
 	int64_t t;
 	char *title;
-	struct row *next;
+	LIST_ENTRY(row) link;
 	uint32_t watched; /* index of a place at which the fault was in effect when it was last checked */
 	uint32_t n_places;
 	uint32_t places[];
 };
 
+LIST_HEAD(rows, row);
+
 struct known_fault {
 	const struct gn_action *action; /* the action that started the fault, or NULL */
-	bool open;			/* the fault has a row without an end */
-	uint32_t row;			/* the ID of that row */
+	struct row *open;		/* its row without an end, or NULL */
+	uint32_t row;			/* the ID of its last row, or GN_NONE */
 };
 
 struct gn_fault_log {
@@ -39,9 +45,11 @@ struct gn_fault_log {
 	uint32_t n_rows;
 	struct known_fault *known; /* by gn_action.fault */
 	size_t n_known, cap_known;
-	/* The open rows. A fault on nodes is listed under the node that it watches, so that an action checks
-	 * only the few rows that it can end, however many nodes are down. */
-	struct row *on_nodes[WATCH_LISTS], *on_network;
+	/* The open rows by family, each in WATCH_LISTS lists or NULL. A row is listed under the place that it
+	 * watches, so that an action checks only the rows that it can end, however many faults overlap. */
+	struct rows *watching[FAMILIES];
+	uint32_t *changed; /* see gn_fault_log_changed() */
+	size_t n_changed, cap_changed;
 	struct gn_separation_log *separation; /* NULL if the run does not fill that table */
 	int64_t separated;		      /* the time of the last action that could change the reach */
 	uint32_t separating; /* the row that the current action has begun for such a fault, or GN_NONE */
@@ -50,6 +58,19 @@ struct gn_fault_log {
 static bool is_on_port(const struct gn_action *a)
 {
 	return a && a->rule && a->rule->port;
+}
+
+static unsigned family_of(const struct gn_action *a)
+{
+	return is_on_port(a) ? PORT_FAULTS : gn_switches_power(a) ? POWER_LOSSES : gn_fault_kind_of(a);
+}
+
+/* Return whether a fault of this family can take the place of an earlier one. A later fault replaces a
+ * setting, but a node or link that is down stays down, and cuts, clock faults and disk faults add up. */
+static bool replaces(unsigned family)
+{
+	return family == GN_FAULT_SET || family == GN_FAULT_PARTITION || family == GN_FAULT_CPU ||
+	       family == GN_FAULT_MEMORY || family == GN_FAULT_PREEMPT || family == PORT_FAULTS;
 }
 
 /* ---- titles ---- */
@@ -231,21 +252,23 @@ static void write_row(struct gn_fault_log *log, const struct row *row, struct gn
 
 static void free_row(struct row *row)
 {
-	free(row->title);
+	if (row)
+		free(row->title);
 	free(row);
 }
 
-static struct row **list_of(struct gn_fault_log *log, const struct gn_action *a, uint32_t place)
+static struct rows *list_of(struct gn_fault_log *log, unsigned family, uint32_t place)
 {
-	return gn_verb_is_on_nodes(a->what) ? &log->on_nodes[place % WATCH_LISTS] : &log->on_network;
+	if (!log->watching[family])
+		log->watching[family] = gn_alloc(WATCH_LISTS, sizeof(struct rows));
+	return &log->watching[family][family == PORT_FAULTS ? 0 : place % WATCH_LISTS];
 }
 
 static void watch(struct gn_fault_log *log, struct row *row)
 {
-	struct row **list = list_of(log, row->action, row->places[row->watched]);
+	struct rows *list = list_of(log, family_of(row->action), row->places[row->watched]);
 
-	row->next = *list;
-	*list = row;
+	LIST_INSERT_HEAD(list, row, link);
 }
 
 /* Write the row of a fault that starts. @lasts is false for an instantaneous fault. */
@@ -265,7 +288,7 @@ static void begin_row(struct gn_fault_log *log, const struct gn_executed_action 
 	if (log->separating == GN_NONE && gn_may_change_reach(log->t, a))
 		log->separating = row->id;
 	if (lasts) {
-		log->known[a->fault].open = true;
+		log->known[a->fault].open = row;
 		log->known[a->fault].row = row->id;
 		watch(log, row);
 	} else {
@@ -275,8 +298,7 @@ static void begin_row(struct gn_fault_log *log, const struct gn_executed_action 
 
 /* ---- following the active faults ---- */
 
-/* Return whether the fault that @a started is in effect at @place. A later fault replaces a setting, but a
- * node or link that is down stays down, and clock and disk faults add up. */
+/* Return whether the fault that @a started is in effect at @place. */
 static bool is_in_effect(const struct gn_fault_log *log, const struct gn_action *a, uint32_t place)
 {
 	const enum gn_fault_kind kind = gn_fault_kind_of(a);
@@ -289,10 +311,7 @@ static bool is_in_effect(const struct gn_fault_log *log, const struct gn_action 
 	for (uint32_t i = 0; (f = gn_active_fault_nth(log->active, kind, place, i)); i++)
 		if (f->number == a->fault)
 			return true;
-	return (kind == GN_FAULT_STOPPED || kind == GN_FAULT_PAUSE || kind == GN_FAULT_DOWN ||
-		kind == GN_FAULT_CLOCK || kind == GN_FAULT_DISK || kind == GN_FAULT_LOAD ||
-		kind == GN_FAULT_OPERATION) &&
-	       gn_active_fault_is_overridden(log->active, kind, place, a->fault);
+	return !replaces(kind) && gn_active_fault_is_overridden(log->active, kind, place, a->fault);
 }
 
 /* Move the watch of @row to a place at which its fault is in effect. Return false if there is none. */
@@ -306,18 +325,46 @@ static bool still_lasts(const struct gn_fault_log *log, struct row *row)
 	return false;
 }
 
-static void end_rows(struct gn_fault_log *log, struct row **list, int64_t t)
+/* End @row at @t, unless its fault is still in effect somewhere. */
+static void check_row(struct gn_fault_log *log, struct row *row, int64_t t)
 {
-	for (struct row *row = gn_steal_ptr(list), *next; row; row = next) {
-		next = row->next;
-		if (still_lasts(log, row)) {
-			watch(log, row);
-			continue;
-		}
-		write_row(log, row, gn_integer(GN_MAX(t, row->t)));
-		log->known[row->action->fault].open = false;
-		free_row(row);
+	LIST_REMOVE(row, link);
+	if (still_lasts(log, row)) {
+		watch(log, row);
+		return;
 	}
+	write_row(log, row, gn_integer(GN_MAX(t, row->t)));
+	*GN_APPEND(log->changed, log->n_changed, log->cap_changed) = row->id;
+	log->known[row->action->fault].open = NULL;
+	free_row(row);
+}
+
+/* Check the rows of @family that watch a place of the action. */
+static void check_family(struct gn_fault_log *log, unsigned family, const struct gn_executed_action *e)
+{
+	const uint32_t n = family == PORT_FAULTS ? 1 : gn_action_places(e->action);
+
+	for (uint32_t i = 0; i < GN_MIN(n, (uint32_t)WATCH_LISTS); i++) {
+		struct rows *list = list_of(log, family, n > WATCH_LISTS ? i : gn_action_place(e->action, i));
+
+		for (struct row *row = LIST_FIRST(list), *next; row; row = next) {
+			next = LIST_NEXT(row, link);
+			check_row(log, row, e->t);
+		}
+	}
+}
+
+/* End the rows of the faults that the action has ended, replaced or cleared. @lasts: it has started one. */
+static void end_rows(struct gn_fault_log *log, const struct gn_executed_action *e, bool lasts)
+{
+	const struct gn_action *a = e->action;
+
+	if (a->ends && a->fault < log->n_known && log->known[a->fault].open)
+		check_row(log, log->known[a->fault].open, e->t);
+	if (!a->ends && (!lasts || replaces(family_of(a))))
+		check_family(log, family_of(a), e);
+	if (!a->ends && a->what == GN_ACTION_HEAL)
+		check_family(log, GN_FAULT_CUT, e);
 }
 
 /* Write a row for a fault that takes effect at @t because the fault that preceded or replaced it ended. */
@@ -329,7 +376,9 @@ static void begin_uncovered(struct gn_fault_log *log, const struct gn_action *a,
 	for (uint32_t i = 0; gn_verb_is_on_nodes(a->what) && i < a->n_targets; i++)
 		if (is_in_effect(log, a, a->targets[i]))
 			nodes[e.n_nodes++] = a->targets[i];
+	*GN_APPEND(log->changed, log->n_changed, log->cap_changed) = log->known[a->fault].row;
 	begin_row(log, &e, true);
+	check_row(log, log->known[a->fault].open, t); /* its first place may still be covered */
 }
 
 static void find_uncovered(struct gn_fault_log *log, const struct gn_executed_action *e, uint32_t place)
@@ -351,7 +400,7 @@ static void find_uncovered(struct gn_fault_log *log, const struct gn_executed_ac
 static void remember(struct gn_fault_log *log, const struct gn_action *a)
 {
 	while (log->n_known <= a->fault)
-		*GN_APPEND(log->known, log->n_known, log->cap_known) = (struct known_fault){ 0 };
+		*GN_APPEND(log->known, log->n_known, log->cap_known) = (struct known_fault){ .row = GN_NONE };
 	log->known[a->fault].action = a;
 }
 
@@ -365,9 +414,7 @@ static void update_rows(struct gn_fault_log *log, const struct gn_executed_actio
 
 	if (lasts)
 		remember(log, a);
-	for (uint32_t i = 0;
-	     i < (gn_verb_is_on_nodes(a->what) ? GN_MIN(a->n_targets, (uint32_t)WATCH_LISTS) : 1); i++)
-		end_rows(log, list_of(log, a, a->n_targets > WATCH_LISTS ? i : gn_action_place(a, i)), e->t);
+	end_rows(log, e, lasts);
 	for (uint32_t i = 0; uncovers && i < gn_action_places(a); i++)
 		find_uncovered(log, e, gn_action_place(a, i));
 	if ((lasts || instant) && (e->n_nodes || !gn_verb_is_on_nodes(a->what)))
@@ -383,6 +430,7 @@ void gn_fault_log_add(struct gn_fault_log *log, const struct gn_executed_action 
 	if (separates)
 		ordered.t = log->separated = GN_MAX(log->separated, e->t);
 	log->separating = GN_NONE;
+	log->n_changed = 0;
 	update_rows(log, &ordered);
 	if (separates)
 		gn_separation_log_update(log->separation, log->active, ordered.t, log->separating);
@@ -393,6 +441,12 @@ uint32_t gn_fault_log_row(const struct gn_fault_log *log, const struct gn_action
 	const struct known_fault *k = a->fault < log->n_known ? &log->known[a->fault] : NULL;
 
 	return k && k->action == a && k->open ? k->row : GN_NONE;
+}
+
+const uint32_t *gn_fault_log_changed(const struct gn_fault_log *log, size_t *ret_n)
+{
+	*ret_n = log->n_changed;
+	return log->changed;
 }
 
 void gn_fault_log_end(const struct gn_fault_log *log)
@@ -432,21 +486,15 @@ struct gn_fault_log *gn_fault_log_new(const struct gn_topology *t, const struct 
 	return log;
 }
 
-static void free_list(struct row *row)
-{
-	for (struct row *next; row; row = next) {
-		next = row->next;
-		free_row(row);
-	}
-}
-
 struct gn_fault_log *gn_fault_log_free(struct gn_fault_log *log)
 {
 	if (!log)
 		return NULL;
-	for (size_t i = 0; i < WATCH_LISTS; i++)
-		free_list(log->on_nodes[i]);
-	free_list(log->on_network);
+	for (size_t i = 0; i < log->n_known; i++)
+		free_row(log->known[i].open);
+	for (size_t i = 0; i < FAMILIES; i++)
+		free(log->watching[i]);
+	free(log->changed);
 	gn_separation_log_free(log->separation);
 	free(log->known);
 	free(log);

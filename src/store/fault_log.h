@@ -37,6 +37,10 @@ void gn_fault_log_end(const struct gn_fault_log *log);
 /* Return the ID, from 0, of the open row of the fault that @a started, or GN_NONE. */
 uint32_t gn_fault_log_row(const struct gn_fault_log *log, const struct gn_action *a);
 
+/* Return the IDs of the rows that the last action has ended. For each fault that it has brought into effect
+ * again, the list also has the ID of the previous row, or GN_NONE. */
+const uint32_t *gn_fault_log_changed(const struct gn_fault_log *log, size_t *ret_n);
+
 /* Insert a row into the table `choice`. @manual is the text of a manual entry, or NULL for a scheduled
  * one. Either @choice or @failure is NULL. */
 void gn_store_choice(struct gn_store *store, int64_t t, const struct gn_selection *s, const char *manual,

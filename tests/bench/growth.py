@@ -77,6 +77,9 @@ INPUTS = [
     ("churn", 100, churn, RUN),
     ("overlapping set", 1000, schedule(lambda i, n: f"set: [n1, lan], delay: {i % 9}ms, for: {n}ms"), RUN),
     ("overlapping down", 1000, schedule(lambda i, n: f"down: [n{1 + i % 10}, lan], for: {n}ms"), RUN),
+    ("overlapping partition", 1000, schedule(lambda i, n: f"partition: [[n{1 + i % 10}]], for: {n}ms"), RUN),
+    ("overlapping kill", 1000, schedule(lambda i, n: f"kill: n{2 + i % 10}, for: {n}ms"), RUN),
+    ("overlapping pause", 1000, schedule(lambda i, n: f"pause: n{2 + i % 10}, for: {n}ms"), RUN),
     ("pause", 1000, schedule(lambda i, n: f"pause: n{1 + i % 20}, for: 10ms"), RUN),
     ("router tree", 1000, routers, RUN),
     ("router campus", 1000, campus, RUN),
@@ -110,7 +113,7 @@ def measure(text, commands):
 
 def main():
     worst = 0
-    print(f"{'input':26}{'command':10}   CPU s  at 10x  ratio     MB  at 10x  ratio")
+    print(f"{'input':28}{'command':10}   CPU s  at 10x  ratio     MB  at 10x  ratio")
     for name, size, write, commands in INPUTS:
         if "".join(sys.argv[1:]) not in name:
             continue
@@ -119,7 +122,7 @@ def main():
             (time, memory), (time10, memory10) = small[command], large[command]
             ratios = time10 / max(time, SHORTEST), memory10 / memory
             worst = max(worst, *ratios)
-            print(f"{f'{name}, {size}':26}{command:10}{time:8.2f}{time10:8.2f}{ratios[0]:7.1f}"
+            print(f"{f'{name}, {size}':28}{command:10}{time:8.2f}{time10:8.2f}{ratios[0]:7.1f}"
                   f"{memory:7.0f}{memory10:8.0f}{ratios[1]:7.1f}", flush=True)
     return worst > LIMIT
 
