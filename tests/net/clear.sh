@@ -69,6 +69,10 @@ suite overridden "gossipnet set -q n1-lan loss=100%; ! $ping 2 web
 	gossipnet set -q n1-lan loss=0% for=1s; $ping 3 web; sleep 1; ! $ping 4 web"
 same "a setting that another one overrides for a while" \
 	"$(sql overridden/run.db 'SELECT met, dropped FROM fault_packets' | xargs)" "2|2 6|0 4|4"
+suite overlapping "gossipnet fault -q down n1-lan; gossipnet fault -q cut n2 n3; gossipnet fault -q down n2-lan
+	gossipnet fault -q up n2-lan; gossipnet fault -q clear; gossipnet fault -q down n3-lan"
+same "only faults that overlap one of their kind share its counts" \
+	"$(sql overlapping/run.db 'SELECT shared FROM fault_packets' | xargs)" "1 0 1 0"
 has "the summary has them" "$(<drops.said)" '^"cut n1 \| web" dropped 3 packets$'
 same "a fault without traffic" "$(sql drops/run.db "SELECT kind, subject FROM gap WHERE kind != 'invalid run'")" "idle network fault|set n2 - lan"
 

@@ -473,6 +473,8 @@ struct gn_live_faults *gn_live_faults_free(struct gn_live_faults *c)
 	free(c->manual_actions);
 	free(c->uncleared);
 	free(c->packets.all);
+	free(c->packets.pending);
+	free(c->packets.uses);
 	free(c->queue);
 	free(c->marks);
 	free(c->command_delays);

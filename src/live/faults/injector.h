@@ -44,10 +44,11 @@ struct gn_live_faults {
 	struct gn_fault_log *log;
 	struct gn_no_effect_log futile;
 	struct {
-		struct gn_packet_watch *all; /* in the order in which their faults began */
-		size_t n, cap, first_open;
-		struct gn_fault_hits hits; /* at the last reading */
-		bool is_stale;		   /* a fault has begun or ended since then */
+		struct gn_packet_watch *all; /* in the order of their rows */
+		size_t *pending; /* the watches whose faults have begun or ended since the last reading */
+		size_t n, cap, n_pending, cap_pending;
+		struct gn_fault_hits hits;   /* at the last reading */
+		struct gn_counter_use *uses; /* by counter; NULL before the first reading */
 	} packets;
 	struct gn_acted *reply; /* to the manual entry that is being executed, or NULL */
 	bool reply_has_effect;

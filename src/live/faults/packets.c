@@ -15,15 +15,19 @@ struct counts {
 	uint64_t bypassing, bypassing_own; /* transfers into any node, and into one that the fault concerns */
 };
 
+struct gn_counter_use {
+	uint32_t open;	 /* the OPEN watches */
+	uint32_t shared; /* the readings after which there were several */
+};
+
 struct gn_packet_watch {
 	const struct gn_action *action;
 	uint32_t row, plan; /* see gn_fault_log_row() and gn_faults_plan() */
 	int64_t t;
 	gn_time due;
 	bool is_manual, is_shared;
-	bool is_masked;	    /* a fault that was due at the same time has overridden it */
-	bool is_overridden; /* its fault may come back into effect */
-	bool is_replaced;   /* it has come back, and has a later watch */
+	bool is_masked;		/* a fault that was due at the same time has overridden it */
+	uint32_t shared_before; /* gn_counter_use.shared at its first reading */
 	enum { BEGUN, OPEN, CLOSED, UNCOUNTED } state;
 	struct counts counts; /* the readings at its start, and once it is CLOSED, their increase */
 };
@@ -35,23 +39,35 @@ static enum counter counter_of(const struct gn_action *a)
 	return a->what == GN_ACTION_SET ? OF_QUEUES : a->sides ? OF_CUTS : OF_DOWN_LINKS;
 }
 
-/* A fault that comes back into effect has a new row. */
-static void watch_uncovered(struct gn_live_faults *c, int64_t t)
+static void request_reading(struct gn_live_faults *c, size_t watch)
 {
-	for (size_t i = c->packets.first_open, n = c->packets.n; i < n; i++) {
-		const struct gn_packet_watch old = c->packets.all[i];
+	*GN_APPEND(c->packets.pending, c->packets.n_pending, c->packets.cap_pending) = watch;
+}
 
-		if (old.state > OPEN && !old.is_overridden)
-			continue;
-		const uint32_t row = gn_fault_log_row(c->log, old.action);
+static void add_watch(struct gn_live_faults *c, struct gn_packet_watch w)
+{
+	request_reading(c, c->packets.n);
+	*GN_APPEND(c->packets.all, c->packets.n, c->packets.cap) = w;
+}
 
-		if (row == GN_NONE || row == old.row || old.is_replaced)
-			continue;
-		c->packets.all[i].is_replaced = true;
-		*GN_APPEND(c->packets.all, c->packets.n, c->packets.cap) = (struct gn_packet_watch){
-			.action = old.action, .row = row, .plan = old.plan, .t = t, .is_manual = old.is_manual
-		};
-	}
+/* Follow the end of the row @id, or the return of its fault, which then has a new row. */
+static void follow_row(struct gn_live_faults *c, uint32_t id, int64_t t)
+{
+	const size_t i = GN_BISECT(k, 0, c->packets.n, c->packets.all[k].row < id);
+
+	if (i == c->packets.n || c->packets.all[i].row != id)
+		return;
+	const struct gn_packet_watch old = c->packets.all[i];
+	const uint32_t row = gn_fault_log_row(c->log, old.action);
+
+	if (old.state == OPEN)
+		request_reading(c, i);
+	if (row != GN_NONE && row > c->packets.all[c->packets.n - 1].row)
+		add_watch(c, (struct gn_packet_watch){ .action = old.action,
+						       .row = row,
+						       .plan = old.plan,
+						       .t = t,
+						       .is_manual = old.is_manual });
 }
 
 void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, int64_t t)
@@ -61,15 +77,20 @@ void gn_faults_watch_packets(struct gn_live_faults *c, const struct queued *q, i
 	if (c->issuer || (targets_nodes(a) && !(gn_switches_power(a) && c->has_cut)))
 		return;
 	const uint32_t row = gn_fault_log_row(c->log, a);
+	size_t n;
+	const uint32_t *changed = gn_fault_log_changed(c->log, &n);
 
-	watch_uncovered(c, t);
+	for (size_t i = 0; i < n; i++)
+		follow_row(c, changed[i], t);
 	for (size_t i = c->packets.n; row != GN_NONE && i-- && c->packets.all[i].due == q->at;)
 		c->packets.all[i].is_masked = gn_fault_log_row(c->log, c->packets.all[i].action) == GN_NONE;
 	if (row != GN_NONE)
-		*GN_APPEND(c->packets.all, c->packets.n, c->packets.cap) = (struct gn_packet_watch){
-			.action = a, .row = row, .plan = q->plan, .t = t, .due = q->at, .is_manual = q->manual
-		};
-	c->packets.is_stale = c->packets.first_open < c->packets.n;
+		add_watch(c, (struct gn_packet_watch){ .action = a,
+						       .row = row,
+						       .plan = q->plan,
+						       .t = t,
+						       .due = q->at,
+						       .is_manual = q->manual });
 }
 
 /* ---- reading the counters ---- */
@@ -141,6 +162,7 @@ static int advance(struct gn_live_faults *c, struct gn_packet_watch *w, const st
 		   bool was_in_use, bool lasts, struct gn_err *err)
 {
 	const enum counter counter = counter_of(w->action);
+	struct gn_counter_use *use = &c->packets.uses[counter];
 	const bool has_baseline = counter != OF_QUEUES && !was_in_use;
 	struct counts now = { traffic_in(hits, counter), .bypassing = 0 }, *first = &w->counts;
 	const int r =
@@ -152,6 +174,8 @@ static int advance(struct gn_live_faults *c, struct gn_packet_watch *w, const st
 		if (has_baseline)
 			first->packets = traffic_in(&c->packets.hits, counter);
 		w->state = lasts || has_baseline ? OPEN : UNCOUNTED;
+		w->shared_before = use->shared;
+		use->open += w->state == OPEN;
 	}
 	if (w->state == OPEN && !lasts) {
 		*first = (struct counts){ { increase(first->packets.met, now.packets.met),
@@ -159,51 +183,50 @@ static int advance(struct gn_live_faults *c, struct gn_packet_watch *w, const st
 					  now.bypassing - first->bypassing,
 					  now.bypassing_own - first->bypassing_own };
 		w->state = CLOSED;
+		w->is_shared |= counter != OF_QUEUES && use->shared != w->shared_before;
+		use->open--;
 	}
 	return r;
 }
 
+/* Take the readings of the pending watches. The cost does not depend on how many others are open. */
 static int read_counters(struct gn_live_faults *c, bool has_ended, struct gn_err *err)
 {
-	struct gn_packet_watch *const first = c->packets.all + c->packets.first_open;
-	struct gn_packet_watch *const end = c->packets.all + c->packets.n;
-	uint32_t before[COUNTERS] = { 0 }, begun[COUNTERS] = { 0 }, after[COUNTERS] = { 0 };
+	uint32_t before[COUNTERS], begun[COUNTERS] = { 0 };
 	struct gn_fault_hits hits = c->packets.hits;
 	bool needs_hits = false;
 
-	for (const struct gn_packet_watch *w = first; w < end; w++) {
-		before[counter_of(w->action)] += w->state == OPEN;
+	if (!c->packets.uses)
+		c->packets.uses = gn_alloc(COUNTERS, sizeof(*c->packets.uses));
+	for (size_t i = 0; i < COUNTERS; i++)
+		before[i] = c->packets.uses[i].open;
+	for (size_t i = 0; i < c->packets.n_pending; i++) {
+		const struct gn_packet_watch *w = &c->packets.all[c->packets.pending[i]];
+
 		begun[counter_of(w->action)] += w->state == BEGUN;
-		needs_hits |= w->state <= OPEN && counter_of(w->action) != OF_QUEUES;
+		needs_hits |= counter_of(w->action) != OF_QUEUES;
 	}
 	int r = needs_hits ? gn_network_fault_hits(c->o.network, &hits, err) : 0;
 
-	for (struct gn_packet_watch *w = first; r == 0 && w < end; w++) {
+	for (size_t i = 0; r == 0 && i < c->packets.n_pending; i++) {
+		struct gn_packet_watch *w = &c->packets.all[c->packets.pending[i]];
 		const enum counter counter = counter_of(w->action);
-		const bool lasts =
-			w->state <= OPEN && !has_ended && gn_fault_log_row(c->log, w->action) == w->row;
+		const bool lasts = !has_ended && gn_fault_log_row(c->log, w->action) == w->row;
 
-		w->is_overridden = (w->state <= OPEN || w->is_overridden) && !lasts && !w->is_replaced &&
-				   gn_active_faults_has(c->in_force, w->action);
 		w->is_shared |= w->state == BEGUN && counter != OF_QUEUES && begun[counter] > 1;
-		if (w->state == BEGUN || (w->state == OPEN && !lasts))
+		if (w->state <= OPEN)
 			r = advance(c, w, &hits, before[counter], lasts, err);
-		after[counter] += lasts;
 	}
-	for (struct gn_packet_watch *w = first; w < end; w++)
-		w->is_shared |= w->state == OPEN && counter_of(w->action) != OF_QUEUES &&
-				after[counter_of(w->action)] > 1;
-	while (c->packets.first_open < c->packets.n && c->packets.all[c->packets.first_open].state > OPEN &&
-	       !c->packets.all[c->packets.first_open].is_overridden)
-		c->packets.first_open++;
+	for (size_t i = 0; i < COUNTERS; i++)
+		c->packets.uses[i].shared += c->packets.uses[i].open > 1;
 	c->packets.hits = hits;
-	c->packets.is_stale = false;
+	c->packets.n_pending = 0;
 	return r;
 }
 
 int gn_faults_count_packets(struct gn_live_faults *c, struct gn_err *err)
 {
-	return c->packets.is_stale ? read_counters(c, false, err) : 0;
+	return c->packets.n_pending ? read_counters(c, false, err) : 0;
 }
 
 /* ---- the result ---- */
@@ -211,6 +234,10 @@ int gn_faults_count_packets(struct gn_live_faults *c, struct gn_err *err)
 int gn_faults_write_packets(struct gn_live_faults *c, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct gn_counted_fault *counted = gn_alloc(c->packets.n, sizeof(*counted));
+
+	for (size_t i = 0; i < c->packets.n; i++)
+		if (c->packets.all[i].state == OPEN)
+			request_reading(c, i);
 	const int r = c->packets.n ? read_counters(c, true, err) : 0;
 
 	for (size_t i = 0; r == 0 && i < c->packets.n; i++) {
