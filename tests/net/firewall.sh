@@ -43,6 +43,39 @@ for kernel in auto uml; do
 	same "TCP passes where UDP is dropped, and only IPv4 is masqueraded" "$(senders 89)" "10.0.2.1 fd00:1::2"
 done
 
+# A datagram for a closed port of the router draws an error, and leaves that port to the inside host.
+chmod 755 .
+cat >early.py <<'P'
+import socket
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.bind(("", 5000))
+s.settimeout(30)
+s.connect(("10.0.2.1", 4001))
+s.send(b"early")
+try:
+    s.recv(9)
+except ConnectionRefusedError:
+    print("refused", flush=True)
+print(s.recv(9).decode())
+P
+sed '/^schedule:/q' net.yaml >early.yaml
+cat >>early.yaml <<'Y'
+  - {node: out, run: /usr/bin/python3 -S early.py >/tmp/log, background: true}
+  - {node: out, run: grep refused /tmp/log, within: 30s}
+  - node: in
+    run: >-
+      /usr/bin/python3 -Sc 'from socket import *; s = socket(type=SOCK_DGRAM); s.bind(("", 4001));
+      s.sendto(b"late", ("10.0.2.2", 5000))'
+  - {node: out, run: grep late /tmp/log, within: 10s}
+  - {node: r, run: gossipnet app listen udp port=53 >/tmp/log, background: true, ready: {port: 53}}
+  - {node: out, run: gossipnet app send udp 10.0.2.1 port=53 size=1}
+  - {node: r, run: grep 'from 10.0.2.2' /tmp/log, within: 10s}
+Y
+for kernel in auto uml; do
+	check "$kernel: an early datagram takes no port, and the router's services work" \
+		gn run early.yaml -q --kernel $kernel -o early-$kernel
+done
+
 # memberlist pings and syncs over TCP where UDP is blocked. The events can reach x only in a sync, which
 # needs several segments. x starts again on its old port.
 cat >memberlist.yaml <<'Y'
@@ -70,4 +103,10 @@ has "without iptables" "$(with_iptables /dev/null run net.yaml -o none)" 'instal
 has "the guest kernel is suggested if the host kernel rejects the rules" "$(with_iptables /bin/false run net.yaml --kernel host -o none)" \
 	'this kernel has no iptables.*guest'
 check "no result directory is created" test ! -e none
+# This stand-in for a kernel without the match socket accepts all other rules.
+printf '#!/bin/sh\n! grep -q socket rules\n' >no-socket && chmod 755 no-socket
+sed '/^schedule:/,$d' net.yaml >idle.yaml
+has "a kernel without the match socket draws a warning" \
+	"$(with_iptables ./no-socket run idle.yaml --set duration=10ms --kernel host -o warned)" \
+	'node r: hole punching may fail'
 finish

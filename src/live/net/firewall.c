@@ -4,6 +4,7 @@
 #include "live/net/daemons/daemon.h"
 #include "live/netlink/namespace.h"
 #include "topo/ethernet.h"
+#include "util/log.h"
 
 #define PACKAGE "iptables"
 
@@ -103,11 +104,32 @@ static void put_rules4(const void *setup, FILE *f)
 		put_nat(f, s);
 }
 
+/*
+ * Linux tracks a datagram for a closed port as a connection of the router. An inside host that then sends
+ * from that port to the same peer would get another port, which defeats hole punching. A rejected datagram
+ * draws the same ICMP error, but is not tracked.
+ */
+static void put_guarded_rules4(const void *setup, FILE *f)
+{
+	const struct gn_setup *s = setup;
+
+	fputs("*filter\n:closed-ports - [0:0]\n-A closed-ports -m socket --nowildcard -j RETURN\n"
+	      "-A closed-ports -j REJECT\n",
+	      f);
+	for (const struct gn_interface *i = s->interfaces; i < s->interfaces + s->n_interfaces; i++)
+		if (i->masquerade)
+			fprintf(f, "-A INPUT -i %s -p udp -m addrtype --dst-type LOCAL -j closed-ports\n",
+				i->name);
+	fputs("COMMIT\n", f);
+	put_rules4(s, f);
+}
+
 /* ---- loading the rules ---- */
 
-static int restore(const struct gn_setup *s, bool ipv6, int netns, struct gn_err *err)
+static int restore(const struct gn_setup *s, void (*put)(const void *, FILE *), bool ipv6, int netns,
+		   struct gn_err *err)
 {
-	GN_CLEANUP(gn_free_p) char *rules = gn_write_to_string(ipv6 ? put_drops : put_rules4, s);
+	GN_CLEANUP(gn_free_p) char *rules = gn_write_to_string(put, s);
 	const char *argv[] = { restorers[ipv6][0], "rules", NULL };
 	const struct gn_daemon_options o = {
 		.argv = argv,
@@ -122,13 +144,31 @@ static int restore(const struct gn_setup *s, bool ipv6, int netns, struct gn_err
 	return gn_daemon_run(&o, NULL, NULL, err);
 }
 
+static int load_rules4(const struct gn_setup *s, const char *node, int netns, struct gn_err *err)
+{
+	bool masquerades = false;
+
+	for (uint32_t i = 0; i < s->n_interfaces; i++)
+		masquerades |= s->interfaces[i].masquerade;
+	if (masquerades && restore(s, put_guarded_rules4, false, netns, err) == 0)
+		return 0;
+	const int r = restore(s, put_rules4, false, netns, err);
+
+	if (masquerades && !r)
+		gn_log(GN_LOG_WARNING,
+		       "node %s: hole punching may fail, because iptables lacks the match socket or the target "
+		       "REJECT; use a kernel with CONFIG_NETFILTER_XT_MATCH_SOCKET and CONFIG_IP_NF_TARGET_REJECT",
+		       node);
+	return r;
+}
+
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
 {
 	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
-	int r = s && (s->n_drops || has_nat(s)) ? restore(s, false, netns, err) : 0;
+	int r = s && (s->n_drops || has_nat(s)) ? load_rules4(s, t->nodes[node].name, netns, err) : 0;
 
 	if (!r && s && s->n_drops && gn_firewall_has_ipv6(t))
-		r = restore(s, true, netns, err);
+		r = restore(s, put_drops, true, netns, err);
 	return r ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
 }
 
@@ -143,6 +183,6 @@ int gn_firewall_probe(bool ipv6, struct gn_err *err)
 	int r = find_restorer(err) ? -ENOPKG : gn_netns_guard_open(&here, err);
 
 	if (!r)
-		r = restore(&s, ipv6, here.fd, err);
+		r = restore(&s, ipv6 ? put_drops : put_rules4, ipv6, here.fd, err);
 	return r == -ECHILD ? -EOPNOTSUPP : r;
 }

@@ -102,6 +102,7 @@ int gn_guest_load_modules_for(const struct gn_topology *t, struct gn_err *err)
 		{ gn_ethernet_has(t, GN_INTERFACE_IPIP), "ipip" },
 		{ gn_ethernet_has(t, GN_INTERFACE_GRE), "ip_gre" },
 		{ gn_has_nat(t), "iptable_nat xt_addrtype xt_nat xt_MASQUERADE xt_tcpudp" },
+		{ gn_has_nat(t), "iptable_filter ipt_REJECT xt_socket" },
 		{ gn_firewall_has_drops(t), "iptable_raw ip6table_raw xt_tcpudp" },
 		{ gn_rstp_any_uses_ovs(t), "macvlan tun" },
 		{ gn_any_real_disk(t), "loop fuse" },
