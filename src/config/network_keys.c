@@ -9,6 +9,8 @@
 #define TUNNELS		    (OF(VXLAN) | OF(IPIP) | OF(GRE))
 
 static const char *const tunnels[] = { "vxlan", "ipip", "gre", NULL };
+const char *const gn_nat_behaviors[] = { "endpoint-independent", "address-dependent",
+					 "address-and-port-dependent", NULL };
 
 /* clang-format off */
 static const struct gn_key forward_keys[] = {
@@ -19,6 +21,19 @@ static const struct gn_key forward_keys[] = {
 };
 static const struct gn_schema forward_schema =
 	GN_SCHEMA("forward", forward_keys, gn_raw_forward, "{port: 8080/tcp, to: 10.0.1.2:80}");
+
+static const struct gn_key nat_keys[] = {
+	{ "mapping", "which UDP destinations see the same external port of an inside socket (RFC 4787)", GN_TYPE_CHOICE,
+	  FIELD(gn_raw_nat, mapping), .choices = gn_nat_behaviors, .value = "endpoint-independent", .synonyms = "type kind" },
+	{ "filtering", "which outside senders may use a UDP mapping (RFC 4787)", GN_TYPE_CHOICE,
+	  FIELD(gn_raw_nat, filtering), .choices = gn_nat_behaviors, .value = "address-and-port-dependent" },
+	{ "timeout", "time after its last outbound packet at which a UDP mapping expires", GN_TYPE_DURATION,
+	  FIELD(gn_raw_nat, timeout), .min = GN_SEC, .max = 24 * 3600 * GN_SEC, .value = "2m", .synonyms = "lifetime" },
+	{ "hairpin", "let inside hosts reach each other's UDP mappings at the external address", GN_TYPE_BOOL,
+	  FIELD(gn_raw_nat, hairpin), .max = 1, .value = "true", .synonyms = "hairpinning loopback reflection" },
+};
+static const struct gn_schema nat_schema =
+	GN_SCHEMA("masquerade", nat_keys, gn_raw_nat, "{filtering: address-dependent, timeout: 30s}");
 
 static const struct gn_key dhcp_keys[] = {
 	{ "first", "first address of the DHCP pool", WORD(gn_raw_dhcp, first), .default_note = "the middle of the subnet",
@@ -44,7 +59,8 @@ const struct gn_schema gn_dhcp_schema = GN_SCHEMA("dhcp", dhcp_keys, gn_raw_dhcp
 	{ "mtu", "MTU of the interface in bytes", GN_TYPE_UINT, FIELD(gn_raw_interface, mtu), .min = 68, .max = 65535, \
 	  .default_note = "the link's MTU" }, \
 	{ "masquerade", "apply source NAT to outgoing IPv4 packets, using the address of the interface", GN_TYPE_BOOL, \
-	  FIELD(gn_raw_interface, masquerade), .max = 1, .value = "false", .kinds = GN_WITH_ADDRESS, .synonyms = "nat snat" }, \
+	  FIELD(gn_raw_interface, masquerade), .max = 1, .inner = &nat_schema, .value = "false", .kinds = GN_WITH_ADDRESS, \
+	  .synonyms = "nat snat" }, \
 	{ "forward", "ports to forward to other nodes (destination NAT)", GN_TYPE_MAPS_OR_MAP, \
 	  FIELD(gn_raw_interface, forward), .inner = &forward_schema, .kinds = GN_WITH_ADDRESS, .synonyms = "dnat ports" }, \
 	{ "proxy_arp", "answer ARP requests for addresses that the node has a route to", GN_TYPE_BOOL, \

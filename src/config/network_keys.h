@@ -22,6 +22,14 @@ struct gn_raw_forward {
 	struct gn_field port, to;
 };
 
+struct gn_raw_nat {
+	struct gn_raw raw;
+	struct gn_field mapping, filtering, timeout, hairpin;
+};
+
+/* The choices of `mapping` and `filtering`, in the order of enum gn_nat_behavior. */
+extern const char *const gn_nat_behaviors[];
+
 struct gn_raw_dhcp {
 	struct gn_raw raw;
 	struct gn_field first, last, gateway, dns, lease;

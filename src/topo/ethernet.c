@@ -64,6 +64,14 @@ bool gn_has_nat(const struct gn_topology *t)
 	return false;
 }
 
+const char *gn_first_nat_with_options(const struct gn_topology *t)
+{
+	for (uint32_t k = 0; t->ethernet && k < t->ethernet->n_interfaces; k++)
+		if (t->ethernet->interfaces[k].nat)
+			return t->nodes[t->ethernet->interfaces[k].node].name;
+	return NULL;
+}
+
 bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type)
 {
 	for (uint32_t i = 0; t->ethernet && i < t->ethernet->n_interfaces; i++)

@@ -26,6 +26,21 @@ struct gn_forward {
 	bool transit; /* also redirect packets that are not addressed to this node */
 };
 
+/* What of the remote endpoint a NAT considers (RFC 4787, sections 4.1 and 5). The value is the number of
+ * fields: none, the address, or the address and the port. */
+enum gn_nat_behavior {
+	GN_NAT_ENDPOINT_INDEPENDENT,
+	GN_NAT_ADDRESS_DEPENDENT,
+	GN_NAT_ADDRESS_AND_PORT_DEPENDENT
+};
+
+/* The options of `masquerade`, which apply to UDP. */
+struct gn_nat {
+	enum gn_nat_behavior mapping, filtering;
+	gn_dur timeout;
+	bool hairpin;
+};
+
 struct gn_dhcp_server {
 	struct gn_ip first, last;  /* IPv4 address range; .bits is the prefix length given to clients */
 	struct gn_ip gateway, dns; /* offered to clients; family 0 omits the option */
@@ -51,6 +66,7 @@ struct gn_interface {
 	/* address that a DHCP server reserves for this client; family 0 if none */
 	struct gn_ip reserved;
 	struct gn_dhcp_server *dhcp; /* DHCP server on this interface, or NULL */
+	const struct gn_nat *nat;    /* NULL unless `masquerade` has options */
 	const struct gn_forward *forwards;
 	uint32_t n_forwards;
 	const struct gn_interface *parent; /* lower interface of a VLAN or tunnel, or NULL */
@@ -212,6 +228,9 @@ const char *gn_port_name(const struct gn_topology *t, uint32_t link, int end,
 			 char buf[GN_INTERFACE_NAME_MAX + 1]);
 
 bool gn_has_nat(const struct gn_topology *t);
+
+/* Return the name of the first node in which `masquerade` has options, or NULL. */
+const char *gn_first_nat_with_options(const struct gn_topology *t);
 
 /* Return whether any node has an interface of the given type. */
 bool gn_ethernet_has(const struct gn_topology *t, enum gn_interface_type type);

@@ -559,6 +559,9 @@ BEHIND = ("exit\n+nodes: {name: ~c}\n+links: {between: [~a, ~c], a: {ip: 10.#.6.
 INBOUND = BEHIND % ("~c", "~b", "10.#.5.1")
 OUTBOUND = BEHIND % ("~b", "~c",
                      "10.#.5.2") + ", {node: ~b, run: 'grep -o \"from [0-9.]*\" /tmp/log', within: 30s}"
+NAT = (BEHIND[:BEHIND.index("schedule:")]
+       + "schedule: {node: ~b, run: ./nat, background: true, ready: {port: 2222}}\n"
+       "then: {node: ~c, run: ./nat 10.#.5.2 %s}")
 
 
 def add_interface_keys(prefix, template, device):
@@ -568,6 +571,9 @@ def add_interface_keys(prefix, template, device):
     add("ethernet", prefix, template % "@" + "\nlook: " + STATE % device, ip=("10.#.5.1/24", "10.#.5.3/24"))
     add("ethernet", prefix, with_keys("@") + STATE % device, mac="'06:00:00:00:0#:01'", mtu=1280)
     add("services", prefix, with_keys("@") + OUTBOUND, masquerade="true")
+    add("services", prefix + "masquerade.", with_keys("masquerade: {@},") + NAT % "",
+        mapping="address-and-port-dependent", filtering="address-dependent", hairpin="false")
+    add("services", prefix + "masquerade.", with_keys("masquerade: {@},") + NAT % "idle", timeout="1s")
     add("ethernet", prefix, with_keys("@") + f"cat /proc/sys/net/ipv4/conf/{device}/proxy_arp",
         proxy_arp="true")
     add("services", prefix + "forward.", with_keys("forward: {@ to: 10.#.6.2},") + INBOUND, port=(9, 10))
@@ -763,6 +769,29 @@ server.serve_forever()
     "slow.trace": "60000\n",
     "line": "".join(f"n{i} n{i + 1}\n" for i in range(1, 8)),
     "star": "".join(f"n1 n{i}\n" for i in range(2, 9)),
+    "nat": """#!/usr/bin/python3
+# Without an argument, tell each sender its port from two ports. With the server's address, describe the NAT.
+import select, socket, sys, time
+s, other = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
+if len(sys.argv) == 1:
+    s.bind(("", 1111))
+    other.bind(("", 2222))
+    while True:
+        sender = select.select([s, other], [], [])[0][0].recvfrom(99)[1]
+        for answering in s, other:
+            answering.sendto(b"%d" % sender[1], sender)
+def ask(ip, port):
+    s.sendto(b"0", (ip, port))
+    replies = []
+    while select.select([s], [], [], 0.2)[0]:
+        replies.append(int(s.recv(99)))
+    return replies
+first = ask(sys.argv[1], 1111)
+print(len(first), first[0] in ask(sys.argv[1], 2222), ask(sys.argv[1][:-1] + "1", first[0]))
+if "idle" in sys.argv:
+    time.sleep(1)
+    print(first[0] in ask(sys.argv[1], 1111))
+""",
     "discover": """#!/usr/bin/python3
 # Ask the DHCP server argv[1] for the address argv[2]. Print the offered address, router, DNS and lease.
 import socket, sys

@@ -9,6 +9,7 @@
 #include "live/node/container/container.h"
 #include "live/uml/virtual_kernel.h"
 #include "live/uml/vm.h"
+#include "topo/ethernet.h"
 #include "topo/load/load.h"
 #include "util/log.h"
 #include "util/priority.h"
@@ -122,7 +123,7 @@ static int check_netem_in_nodes(const struct gn_topology *t, const char *kernel,
 				const struct gn_environment *host, struct gn_err *err)
 {
 	const char *node = user_of_netem(t);
-	const bool fits_guest = !gn_first_container(t) && !t->placement;
+	const bool fits_guest = !gn_first_container(t) && !t->placement && !gn_first_nat_with_options(t);
 
 	if (!node || ((host->shaper == GN_SHAPER_NETEM || is(shaper, "user")) && has_netem()))
 		return 0;
@@ -136,7 +137,7 @@ static int check_netem_in_nodes(const struct gn_topology *t, const char *kernel,
 int gn_environment_plan(const struct gn_topology *t, const char *kernel, const char *shaper,
 			struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err)
 {
-	const char *key = beyond_netem(t);
+	const char *key = beyond_netem(t), *nat = gn_first_nat_with_options(t);
 	const struct gn_node *container = gn_first_container(t);
 	struct gn_err missing = { "" }, no_guest = { "" };
 
@@ -147,6 +148,12 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 			"--kernel uml: node %s runs a container, which this guest kernel does not support; "
 			"use --kernel host or --virtual-time",
 			container->name);
+	if (nat && is(kernel, "uml"))
+		return gn_fail(
+			err, -EINVAL,
+			"--kernel uml: node %s has \"masquerade\" with options, which this guest kernel does not "
+			"support; use --kernel host or --virtual-time, or \"masquerade: true\"",
+			nat);
 	if (key && is(shaper, "netem"))
 		return gn_fail(err, -EINVAL,
 			       "--shaper netem: netem does not support %s; use --shaper auto or user", key);
@@ -187,6 +194,12 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 				err, r == -EINVAL ? -EIO : r,
 				"%s; the guest kernel is no alternative, because node %s runs a container",
 				missing.text, container->name);
+		if (nat)
+			return gn_fail(
+				err, r == -EINVAL ? -EIO : r,
+				"%s; the guest kernel is no alternative, because node %s has \"masquerade\" with "
+				"options; use --virtual-time, or \"masquerade: true\"",
+				missing.text, nat);
 		if (is(kernel, "host"))
 			return gn_fail(err, r == -EINVAL ? -EIO : r,
 				       "--kernel host: %s; use --kernel auto or uml to run in a guest kernel",

@@ -10,6 +10,7 @@
 #include <sys/utsname.h>
 
 #include "live/net/firewall.h"
+#include "live/net/nat.h"
 #include "live/net/network.h"
 #include "live/net/rstp.h"
 #include "live/netlink/nft.h"
@@ -163,6 +164,13 @@ static int probe_firewall6(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
 	return gn_firewall_probe(true, err);
 }
 
+static int probe_nat(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
+{
+	const struct gn_nat nat = { .timeout = GN_SEC, .hairpin = true };
+
+	return gn_nat_install(&(struct gn_interface){ .name = "p0", .nat = &nat }, err);
+}
+
 static int probe_ipv6(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
 {
 	return access("/proc/sys/net/ipv6", F_OK)
@@ -199,6 +207,7 @@ enum {
 	IPV6,
 	FIREWALL,
 	FIREWALL6,
+	NAT,
 	RSTP,
 	SOCKET_DIAG,
 	PACKET
@@ -230,6 +239,9 @@ static const struct gn_kernel_feature features[] = {
 		       .probe = probe_firewall },
 	[FIREWALL6] = { "ip6tables", "drop with IPv6", "CONFIG_NFT_COMPAT or CONFIG_IP6_NF_RAW",
 			.probe = probe_firewall6 },
+	[NAT] = { "nf_tables for NAT", "masquerade with options",
+		  "CONFIG_NFT_CT, CONFIG_NFT_NAT, CONFIG_NFT_MASQ, CONFIG_NF_CONNTRACK_ZONES, CONFIG_NF_CONNTRACK_TIMEOUT",
+		  .probe = probe_nat },
 	[RSTP] = { "macvlan and tun", "stp: rstp", "CONFIG_MACVLAN, CONFIG_TUN", .probe = probe_rstp },
 	[SOCKET_DIAG] = { "TCP socket monitoring", "power-off and reset-connections", "CONFIG_INET_DIAG",
 			  .probe = probe_socket_diag },
@@ -396,6 +408,7 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 		[IPV6] = t->ethernet && t->ethernet->ipv6,
 		[FIREWALL] = gn_has_nat(t) || gn_firewall_has_drops(t),
 		[FIREWALL6] = gn_firewall_has_ipv6(t),
+		[NAT] = gn_first_nat_with_options(t) != NULL,
 		[RSTP] = gn_rstp_any_uses_ovs(t),
 		[SOCKET_DIAG] = ends_connections(t),
 		[PACKET] = !in_kernel,

@@ -39,11 +39,11 @@ static void put_header(struct nlmsghdr *m, uint16_t type, uint8_t family, uint16
 	g->res_id = htons(resource);
 }
 
-static struct nlmsghdr *begin(struct gn_nl_batch *b, const struct chain *c, uint16_t message)
+struct nlmsghdr *gn_nft_request(struct gn_nl_batch *b, uint8_t family, uint16_t message, const char *error)
 {
-	struct nlmsghdr *m = gn_nl_request(b, "%s", c->error);
+	struct nlmsghdr *m = gn_nl_request(b, "%s", error);
 
-	put_header(m, (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | message), c->family, 0);
+	put_header(m, (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | message), family, 0);
 	m->nlmsg_flags = NLM_F_CREATE;
 	return m;
 }
@@ -53,7 +53,7 @@ static void put_be32(struct nlmsghdr *m, uint16_t type, uint32_t value)
 	mnl_attr_put_u32(m, type, htonl(value));
 }
 
-static struct gn_msg_nests begin_expression(struct nlmsghdr *m, const char *name)
+struct gn_msg_nests gn_nft_begin_expression(struct nlmsghdr *m, const char *name)
 {
 	struct nlattr *element = mnl_attr_nest_start(m, NFTA_LIST_ELEM);
 
@@ -64,7 +64,7 @@ static struct gn_msg_nests begin_expression(struct nlmsghdr *m, const char *name
 /* Load bytes of the frame into register 1, or store register 1 into the frame. */
 static void put_payload(struct nlmsghdr *m, uint16_t reg, uint32_t base, uint32_t offset, uint32_t len)
 {
-	struct gn_msg_nests x = begin_expression(m, "payload");
+	struct gn_msg_nests x = gn_nft_begin_expression(m, "payload");
 
 	put_be32(m, reg, NFT_REG_1);
 	put_be32(m, NFTA_PAYLOAD_BASE, base);
@@ -76,7 +76,7 @@ static void put_payload(struct nlmsghdr *m, uint16_t reg, uint32_t base, uint32_
 /* Continue the rule only if register 1 equals @bytes. */
 static void put_equals(struct nlmsghdr *m, const void *bytes, size_t len)
 {
-	struct gn_msg_nests x = begin_expression(m, "cmp");
+	struct gn_msg_nests x = gn_nft_begin_expression(m, "cmp");
 
 	put_be32(m, NFTA_CMP_SREG, NFT_REG_1);
 	put_be32(m, NFTA_CMP_OP, NFT_CMP_EQ);
@@ -86,9 +86,9 @@ static void put_equals(struct nlmsghdr *m, const void *bytes, size_t len)
 	gn_msg_end_nests(m, x);
 }
 
-static void queue_marker(struct gn_nl_batch *b, const struct chain *c, uint16_t type)
+void gn_nft_queue_marker(struct gn_nl_batch *b, uint16_t type, const char *error)
 {
-	struct nlmsghdr *m = gn_nl_request(b, "%s", c->error);
+	struct nlmsghdr *m = gn_nl_request(b, "%s", error);
 
 	put_header(m, type, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
 	gn_nl_end_no_ack(b);
@@ -97,11 +97,11 @@ static void queue_marker(struct gn_nl_batch *b, const struct chain *c, uint16_t 
 /* Begin a transaction that creates the chain and its table. */
 static void queue_chain(struct gn_nl_batch *b, const struct chain *c)
 {
-	queue_marker(b, c, NFNL_MSG_BATCH_BEGIN);
-	struct nlmsghdr *m = begin(b, c, NFT_MSG_NEWTABLE);
+	gn_nft_queue_marker(b, NFNL_MSG_BATCH_BEGIN, c->error);
+	struct nlmsghdr *m = gn_nft_request(b, c->family, NFT_MSG_NEWTABLE, c->error);
 
 	mnl_attr_put_strz(m, NFTA_TABLE_NAME, TABLE);
-	m = begin(b, c, NFT_MSG_NEWCHAIN);
+	m = gn_nft_request(b, c->family, NFT_MSG_NEWCHAIN, c->error);
 	mnl_attr_put_strz(m, NFTA_CHAIN_TABLE, TABLE);
 	mnl_attr_put_strz(m, NFTA_CHAIN_NAME, c->name);
 	mnl_attr_put_strz(m, NFTA_CHAIN_TYPE, c->is_nat ? "nat" : "filter");
@@ -114,7 +114,7 @@ static void queue_chain(struct gn_nl_batch *b, const struct chain *c)
 
 static struct nlmsghdr *begin_rule(struct gn_nl_batch *b, const struct chain *c)
 {
-	struct nlmsghdr *m = begin(b, c, NFT_MSG_NEWRULE);
+	struct nlmsghdr *m = gn_nft_request(b, c->family, NFT_MSG_NEWRULE, c->error);
 
 	m->nlmsg_flags |= NLM_F_APPEND;
 	mnl_attr_put_strz(m, NFTA_RULE_TABLE, TABLE);
@@ -138,13 +138,13 @@ void gn_nft_queue(struct gn_nl_batch *b)
 	put_payload(m, NFTA_PAYLOAD_DREG, NFT_PAYLOAD_NETWORK_HEADER, 16, 4);
 	put_payload(m, NFTA_PAYLOAD_SREG, NFT_PAYLOAD_LL_HEADER, 2, 4);
 	mnl_attr_nest_end(m, list);
-	queue_marker(b, &switch_chain, NFNL_MSG_BATCH_END);
+	gn_nft_queue_marker(b, NFNL_MSG_BATCH_END, switch_chain.error);
 }
 
 /* Load @port into register 1. */
 static void put_port(struct nlmsghdr *m, uint16_t port)
 {
-	struct gn_msg_nests x = begin_expression(m, "immediate");
+	struct gn_msg_nests x = gn_nft_begin_expression(m, "immediate");
 
 	put_be32(m, NFTA_IMMEDIATE_DREG, NFT_REG_1);
 	struct nlattr *data = mnl_attr_nest_start(m, NFTA_IMMEDIATE_DATA);
@@ -156,7 +156,7 @@ static void put_port(struct nlmsghdr *m, uint16_t port)
 /* Make register 1 the destination port of the packet's connection. */
 static void put_dnat(struct nlmsghdr *m)
 {
-	struct gn_msg_nests x = begin_expression(m, "nat");
+	struct gn_msg_nests x = gn_nft_begin_expression(m, "nat");
 
 	put_be32(m, NFTA_NAT_TYPE, NFT_NAT_DNAT);
 	put_be32(m, NFTA_NAT_FAMILY, NFPROTO_IPV4);
@@ -167,7 +167,7 @@ static void put_dnat(struct nlmsghdr *m)
 /* Store register 1 in the port at @offset of the transport header, and update the checksum. */
 static void put_set_port(struct nlmsghdr *m, uint8_t protocol, uint32_t offset)
 {
-	struct gn_msg_nests x = begin_expression(m, "payload");
+	struct gn_msg_nests x = gn_nft_begin_expression(m, "payload");
 
 	put_be32(m, NFTA_PAYLOAD_SREG, NFT_REG_1);
 	put_be32(m, NFTA_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER);
@@ -215,5 +215,5 @@ void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, ui
 		if (!with_nat)
 			queue_rewrite(b, &c, protocols[i], false, ip, to, from);
 	}
-	queue_marker(b, &c, NFNL_MSG_BATCH_END);
+	gn_nft_queue_marker(b, NFNL_MSG_BATCH_END, c.error);
 }

@@ -25,3 +25,12 @@ void gn_nft_queue(struct gn_nl_batch *b);
  * connections of the namespace.
  */
 void gn_nft_queue_redirect(struct gn_nl_batch *b, uint32_t ip, uint16_t from, uint16_t to, bool with_nat);
+
+/* ---- the parts of a transaction, for rules that are defined elsewhere ---- */
+
+/* Queue NFNL_MSG_BATCH_BEGIN or NFNL_MSG_BATCH_END. @error begins the message if the request fails. */
+void gn_nft_queue_marker(struct gn_nl_batch *b, uint16_t type, const char *error);
+/* Begin a request that creates an object, such as NFT_MSG_NEWRULE. */
+struct nlmsghdr *gn_nft_request(struct gn_nl_batch *b, uint8_t family, uint16_t message, const char *error);
+/* Begin an expression of a rule, which gn_msg_end_nests() ends. */
+struct gn_msg_nests gn_nft_begin_expression(struct nlmsghdr *m, const char *name);

@@ -180,7 +180,7 @@ static void read_interface(struct gn_eth_planner *ep, struct gn_interface *i, co
 		read_mac(ep, i, w->raw->mac.at, w->nth);
 	if (w->raw->mtu.at)
 		i->mtu = (uint32_t)w->raw->mtu.number;
-	i->masquerade = w->raw->masquerade.number;
+	i->masquerade = w->raw->masquerade.number || w->raw->masquerade.items;
 	i->proxy_arp = w->raw->proxy_arp.number;
 	if (gn_bridges(ep->p->nodes[i->node].kind))
 		read_vlans(ep, i, w->raw);

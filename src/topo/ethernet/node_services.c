@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Plans the network services of nodes: port forwarding, dropped ports, static ARP and name servers. */
+/* Plans the network services of nodes: NAT, port forwarding, dropped ports, static ARP and name servers. */
 #include <string.h>
 
 #include "topo/ethernet/planning.h"
@@ -61,10 +61,21 @@ static void read_forwards(struct gn_eth_planner *ep, struct gn_interface *i, con
 	}
 }
 
-static void check_forwarding(struct gn_eth_planner *ep, const struct gn_interface *i,
-			     const struct gn_field *f)
+static void read_nat(struct gn_eth_planner *ep, struct gn_interface *i, const struct gn_raw_nat *raw)
 {
-	if (!f->number && !f->n)
+	struct gn_nat *nat = gn_planning_array(ep->p, 1, sizeof(*nat));
+
+	*nat = (struct gn_nat){ .mapping = (enum gn_nat_behavior)raw->mapping.number,
+				.filtering = (enum gn_nat_behavior)raw->filtering.number,
+				.timeout = raw->timeout.number,
+				.hairpin = raw->hairpin.number };
+	i->nat = nat;
+}
+
+static void check_forwarding(struct gn_eth_planner *ep, const struct gn_interface *i,
+			     const struct gn_field *f, bool is_used)
+{
+	if (!is_used)
 		return;
 	if (!ep->e->setups[i->node].forwards)
 		gn_eth_strict_error(ep, f->at->key_loc,
@@ -114,9 +125,11 @@ static void read_node(struct gn_eth_planner *ep, uint32_t v)
 		const struct gn_raw_interface *port = gn_eth_raw(ep, i);
 
 		read_forwards(ep, i, &port->forward);
-		check_forwarding(ep, i, &port->forward);
-		check_forwarding(ep, i, &port->masquerade);
-		check_forwarding(ep, i, &port->proxy_arp);
+		if (port->masquerade.items)
+			read_nat(ep, i, port->masquerade.items);
+		check_forwarding(ep, i, &port->forward, i->n_forwards > 0);
+		check_forwarding(ep, i, &port->masquerade, i->masquerade);
+		check_forwarding(ep, i, &port->proxy_arp, i->proxy_arp);
 	}
 }
 

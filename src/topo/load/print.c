@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "config/network_keys.h"
 #include "config/program_keys.h"
 #include "topo/check.h"
 #include "topo/client.h"
@@ -786,6 +787,10 @@ static void print_interface(const char *node, const struct gn_interface *i, FILE
 		fprintf(f, " mtu %u", i->mtu);
 	fprintf(f, " segment %u%s%s\n", i->segment, i->masquerade ? " masquerade" : "",
 		i->proxy_arp ? " proxy_arp" : "");
+	if (i->nat)
+		fprintf(f, "nat %s %s mapping %s filtering %s timeout %gs%s\n", node, i->name,
+			gn_nat_behaviors[i->nat->mapping], gn_nat_behaviors[i->nat->filtering],
+			(double)i->nat->timeout / GN_SEC, i->nat->hairpin ? " hairpin" : "");
 	for (uint32_t k = 0; k < i->n_forwards; k++) {
 		fprintf(f, "forward %s %s", node, i->name);
 		print_port(&i->forwards[k].port, f);
