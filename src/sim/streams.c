@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "sim/tcp.h"
+#include "topo/dialing.h"
 
 struct stream_entry {
 	uint32_t to;
@@ -31,6 +32,8 @@ static void free_connection(struct gn_sim_streams *all, struct gn_connection *c)
 	gn_stream_queue_clear(&c->queue);
 	gn_spans_free(&c->sender.scoreboard.first, &all->pool);
 	gn_spans_free(&c->receiver.early, &all->pool);
+	if (c->opposite)
+		c->opposite->opposite = NULL;
 	LIST_REMOVE(c, peers);
 	gn_pool_release(&all->pool, c, sizeof(*c));
 }
@@ -47,31 +50,32 @@ static size_t position_of(const struct gn_stream_member *m, uint32_t to)
 	return GN_BISECT(i, 0, m->n, m->streams[i].to < to);
 }
 
-/* Return the current member's stream to @to, or NULL. */
-static struct gn_connection *find_stream(const struct gn_simulation *s, uint32_t to)
+/* Return the stream from the member @from to @to, or NULL. */
+static struct gn_connection *find_stream(const struct gn_simulation *s, uint32_t from, uint32_t to)
 {
-	const struct gn_stream_member *m = &s->streams->members[s->in.self];
+	const struct gn_stream_member *m = &s->streams->members[from];
 	const size_t i = position_of(m, to);
 
 	return i < m->n && m->streams[i].to == to ? m->streams[i].connection : NULL;
 }
 
-/* Open a stream from the current member to @to. */
-static struct gn_connection *open_stream(struct gn_simulation *s, uint32_t to)
+static struct gn_connection *open_stream(struct gn_simulation *s, uint32_t from, uint32_t to)
 {
 	struct gn_sim_streams *all = s->streams;
-	struct gn_stream_member *m = &all->members[s->in.self];
+	struct gn_stream_member *m = &all->members[from];
 	const size_t i = position_of(m, to);
-	const uint32_t mtu = all->network ? gn_sim_network_tcp_mtu(all->network, gn_node_of(s->t, s->in.self),
+	const uint32_t mtu = all->network ? gn_sim_network_tcp_mtu(all->network, gn_node_of(s->t, from),
 								   gn_node_of(s->t, to))
 					  : ETH_DATA_LEN;
 	struct gn_connection *c = gn_pool_alloc(&all->pool, sizeof(*c));
 
 	gn_append_room(&m->streams, m->n, &m->cap, sizeof(*m->streams));
-	*c = (struct gn_connection){ .from = s->in.self,
+	*c = (struct gn_connection){ .from = from,
 				     .to = to,
 				     .mss = mtu - GN_SIM_IP_BYTES - GN_TCP_HEADER_BYTES,
-				     .references = 1 };
+				     .references = 1,
+				     .is_return = gn_is_return_stream(s->t, from, to),
+				     .offers_return = gn_is_return_stream(s->t, to, from) };
 	memmove(m->streams + i + 1, m->streams + i, (m->n++ - i) * sizeof(*m->streams));
 	m->streams[i] = (struct stream_entry){ to, c };
 	LIST_INSERT_HEAD(&all->members[to].incoming, c, peers);
@@ -103,10 +107,10 @@ static void on_stream(void *host, const struct gn_stream_message *m)
 						    (uint32_t)gn_sim_step_sent(s)));
 	if (s->violation)
 		return;
-	struct gn_connection *c = find_stream(s, m->to);
+	struct gn_connection *c = find_stream(s, s->in.self, m->to);
 
 	if (!c)
-		c = open_stream(s, m->to);
+		c = open_stream(s, s->in.self, m->to);
 	gn_stream_queue_put(&c->queue, m, gn_large_payload_of(s->t, m->event), s->in.now);
 	s->sent_before--; /* the message counts toward the step's limit, but is not sent yet */
 	if (c->is_touched)
@@ -120,7 +124,7 @@ static void on_stream(void *host, const struct gn_stream_message *m)
 static struct gn_stream_backlog on_backlog(void *host, uint32_t to)
 {
 	struct gn_simulation *s = host;
-	const struct gn_connection *c = find_stream(s, to);
+	const struct gn_connection *c = find_stream(s, s->in.self, to);
 
 	gn_sim_violation(s, gn_output_check_stream(&s->cluster, &s->in, to));
 	return c ? c->queue.backlog : (struct gn_stream_backlog){ .messages = 0 };
@@ -129,7 +133,7 @@ static struct gn_stream_backlog on_backlog(void *host, uint32_t to)
 static uint32_t on_cancel(void *host, uint32_t to, uint32_t event)
 {
 	struct gn_simulation *s = host;
-	struct gn_connection *c = find_stream(s, to);
+	struct gn_connection *c = find_stream(s, s->in.self, to);
 
 	gn_sim_violation(s, gn_output_check_stream(&s->cluster, &s->in, to));
 	return c ? gn_stream_queue_cancel(&c->queue, event, counts_of(s->streams, c->from)) : 0;
@@ -234,6 +238,27 @@ void gn_connection_report_failure(struct gn_sim_streams *all, struct gn_connecti
 		return;
 	close_stream(all, c);
 	feed(all->s, in);
+}
+
+void gn_connection_accept(struct gn_sim_streams *all, struct gn_connection *c)
+{
+	struct gn_connection *back = find_stream(all->s, c->to, c->from);
+
+	c->offers_return = false;
+	if (c->is_orphan || c->sender.state == GN_TCP_FAILED) /* the dialer's socket is gone */
+		return;
+	if (back && back->sender.state != GN_TCP_CONNECTING) { /* @c replaces an earlier connection */
+		if (back->opposite)
+			back->opposite->opposite = NULL;
+		back->opposite = NULL;
+		gn_tcp_fail(all, back);
+		gn_connection_report_failure(all, back);
+	}
+	back = find_stream(all->s, c->to, c->from) ?: open_stream(all->s, c->to, c->from);
+	back->opposite = c;
+	c->opposite = back;
+	gn_tcp_open_receiver(all, back);
+	gn_tcp_establish(all, back, c->sender.min_rtt);
 }
 
 void gn_sim_streams_timer(struct gn_simulation *s, struct gn_connection *c)

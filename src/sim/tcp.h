@@ -5,6 +5,9 @@
  * Sequence numbers count segments. Each message begins a new segment, and only its last segment may be
  * shorter than the MSS. The two ends share one structure, but learn about each other only from packets.
  *
+ * If the two streams between two members share a connection (topo/dialing.h), each direction is a struct
+ * gn_connection. The return stream has no handshake, and a failure of one direction closes the other.
+ *
  * - streams.c connects the protocol and the faults to the connections.
  * - tcp_sender.c and tcp_receiver.c are the two ends.
  * - tcp_wire.c moves their packets through the network.
@@ -196,6 +199,9 @@ struct gn_connection {
 	struct gn_connection *touched;	 /* the next connection with @is_touched */
 	gn_time opened;			 /* when the first SYN was sent */
 	LIST_ENTRY(gn_connection) peers; /* the connections to the same member */
+	bool is_return;			/* see gn_is_return_stream(); it is CONNECTING until the peer dials */
+	bool offers_return;		/* the receiver will send over this connection once it accepts it */
+	struct gn_connection *opposite; /* the other direction of a shared connection, or NULL */
 };
 
 struct gn_sim_streams {
@@ -213,6 +219,8 @@ struct gn_sim_streams {
 /* ---- streams.c ---- */
 
 void gn_connection_release(struct gn_sim_streams *all, struct gn_connection *c);
+/* Let the receiver's process accept @c, which has @offers_return, and open its return stream. */
+void gn_connection_accept(struct gn_sim_streams *all, struct gn_connection *c);
 /* Begin to transmit the next queued message, if there is one. Return: its bytes, or 0. */
 uint32_t gn_connection_take(struct gn_sim_streams *all, struct gn_connection *c);
 /* Pass the message @m, which has arrived completely, to the receiver's protocol. */
@@ -229,6 +237,8 @@ static inline bool gn_streams_runs(const struct gn_sim_streams *all, uint32_t me
 /* ---- tcp_sender.c ---- */
 
 void gn_tcp_connect(struct gn_sim_streams *all, struct gn_connection *c);
+/* End the handshake, which has measured the round-trip time @rtt, and begin to send. */
+void gn_tcp_establish(struct gn_sim_streams *all, struct gn_connection *c, gn_dur rtt);
 /* Send what the windows allow. */
 void gn_tcp_transmit(struct gn_sim_streams *all, struct gn_connection *c);
 void gn_tcp_sender_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p);
@@ -239,6 +249,7 @@ void gn_tcp_fail(struct gn_sim_streams *all, struct gn_connection *c);
 
 /* ---- tcp_receiver.c ---- */
 
+void gn_tcp_open_receiver(const struct gn_sim_streams *all, struct gn_connection *c);
 void gn_tcp_receiver_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p);
 /* Deliver what has arrived while the receiver was paused, and open the window. */
 void gn_tcp_resume_reading(struct gn_sim_streams *all, struct gn_connection *c);

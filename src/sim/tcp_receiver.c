@@ -162,6 +162,8 @@ static void read_messages(struct gn_sim_streams *all, struct gn_connection *c)
 {
 	struct gn_tcp_receiver *r = &c->receiver;
 
+	if (c->offers_return)
+		gn_connection_accept(all, c);
 	for (struct gn_queued_message *m; (m = c->first) && r->next - r->read >= segments_of(c, m);) {
 		r->read += segments_of(c, m);
 		r->read_bytes += gn_queued_bytes(m);
@@ -244,14 +246,19 @@ static void on_data(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 		set_unread(all, c, true);
 }
 
+void gn_tcp_open_receiver(const struct gn_sim_streams *all, struct gn_connection *c)
+{
+	c->receiver = (struct gn_tcp_receiver){ .state = GN_TCP_ACCEPTED,
+						.window = receive_window_new(all->s->in.now) };
+}
+
 void gn_tcp_receiver_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 {
 	struct gn_connection *c = p->connection;
-	struct gn_tcp_receiver *r = &c->receiver;
+	const struct gn_tcp_receiver *r = &c->receiver;
 
 	if (r->state == GN_TCP_LISTENING && (!all->s->faults || gn_sim_faults_exists(all->s, c->to)))
-		*r = (struct gn_tcp_receiver){ .state = GN_TCP_ACCEPTED,
-					       .window = receive_window_new(all->s->in.now) };
+		gn_tcp_open_receiver(all, c);
 	if (p->type == GN_TCP_ACK_TIMER)
 		on_ack_timer(all, c);
 	else if (r->state != GN_TCP_ACCEPTED)

@@ -388,6 +388,8 @@ void gn_tcp_fail(struct gn_sim_streams *all, struct gn_connection *c)
 	c->sender.state = GN_TCP_FAILED;
 	/* Time must pass even without delays, because a protocol may answer each failure with a message. */
 	set_timer(all, c, GN_TCP_RETRANSMIT, GN_MAX(now_of(all), c->opened + GN_MSEC));
+	if (c->opposite && !c->opposite->is_orphan) /* a member that has left still delivers its last bytes */
+		gn_tcp_close_receiver(all, c->opposite);
 }
 
 /* ---- sending ---- */
@@ -703,23 +705,31 @@ void gn_tcp_connect(struct gn_sim_streams *all, struct gn_connection *c)
 	c->opened = c->sender.stalled = now_of(all);
 	c->sender.wakes = GN_NEVER;
 	congestion_init(&c->sender.congestion, all->s->t->gossip.congestion_control == GN_CUBIC);
-	send_syn(all, c);
+	if (!c->is_return)
+		send_syn(all, c);
+}
+
+void gn_tcp_establish(struct gn_sim_streams *all, struct gn_connection *c, gn_dur rtt)
+{
+	struct gn_tcp_sender *x = &c->sender;
+
+	x->state = GN_TCP_OPEN;
+	x->srtt = x->min_rtt = rtt;
+	x->rtt_deviation = x->srtt / 2;
+	x->window_end = GN_TCP_FIRST_WINDOW;
+	x->last_sent = x->use.since = now_of(all);
+	x->deadline = x->stalled = GN_NEVER;
+	x->backoff = 0;
+	gn_tcp_transmit(all, c);
 }
 
 static void on_syn_ack(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 {
 	struct gn_tcp_sender *x = &p->connection->sender;
 
-	x->state = GN_TCP_OPEN;
-	x->srtt = x->min_rtt = now_of(all) - p->stamp;
-	x->rtt_deviation = x->srtt / 2;
-	x->window_end = GN_TCP_FIRST_WINDOW;
-	x->last_sent = x->use.since = now_of(all);
-	x->deadline = x->stalled = GN_NEVER;
 	if (x->backoff > 1 && p->stamp > p->connection->opened) /* RFC 6928, section 2 */
 		x->congestion.window = 1;
-	x->backoff = 0;
-	gn_tcp_transmit(all, p->connection);
+	gn_tcp_establish(all, p->connection, now_of(all) - p->stamp);
 }
 
 void gn_tcp_sender_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p)

@@ -124,7 +124,7 @@ void gn_tcp_emit(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 	const uint32_t to = is_for_receiver(p) ? p->connection->to : p->connection->from;
 	struct gn_sim_flight f = gn_sim_flight(source_of(all, p), gn_node_of(all->s->t, to), 0);
 
-	f.target = is_for_receiver(p) ? GN_SIM_TCP_PORT : GN_SIM_NO_PORT;
+	f.target = is_for_receiver(p) != p->connection->is_return ? GN_SIM_TCP_PORT : GN_SIM_NO_PORT;
 	if (!is_partitioned(all, p, f.to))
 		move(all, p, &f);
 }

@@ -2,6 +2,7 @@
 /* Checks that the settings suit the way in which the protocol transfers events: that the events fit into its
  * datagrams, that the clock and the network allow its streams, and that it floods no full overlay by
  * accident. */
+#include "topo/dialing.h"
 #include "topo/gossip/gossip.h"
 
 /* Report that the protocol cannot carry the large payload whose size is written at @size. */
@@ -100,5 +101,46 @@ int gn_planning_streams(struct gn_planning *p)
 			gn_stream_use_of(q) == GN_STREAMS_NEVER
 				? "uses no streams"
 				: "uses streams only if an event is larger than 1k");
+	return 0;
+}
+
+/* Return a member that accepts no connections and has no peer that does, or GN_NONE. */
+static uint32_t find_stranded(const struct gn_topology *t)
+{
+	const struct gn_gossip *g = &t->gossip;
+	GN_CLEANUP(gn_free_p) bool *can_dial = gn_alloc(g->n_members, sizeof(*can_dial));
+
+	for (uint32_t m = 0; gn_serves_outbound_only(t) && m < g->n_members; m++) {
+		if (!g->first_peer && !gn_is_outbound_only(t, m))
+			return GN_NONE;
+		for (uint32_t i = g->first_peer ? g->first_peer[m] : 0;
+		     g->first_peer && i < g->first_peer[m + 1]; i++) {
+			can_dial[m] |= !gn_is_outbound_only(t, g->peers[i]);
+			can_dial[g->peers[i]] |= !gn_is_outbound_only(t, m);
+		}
+	}
+	for (uint32_t m = 0; m < g->n_members; m++)
+		if (gn_is_outbound_only(t, m) && !can_dial[m])
+			return m;
+	return GN_NONE;
+}
+
+int gn_planning_outbound_only(struct gn_planning *p)
+{
+	const struct gn_topology *t = &p->t;
+	const uint32_t m =
+		t->ethernet && t->gossip.protocol && gn_cluster_of(t).streams ? find_stranded(t) : GN_NONE;
+
+	if (m == GN_NONE)
+		return 0;
+	const uint32_t node = gn_node_of(t, m);
+	const struct gn_raw_node *entries = p->raw->nodes.items;
+
+	gn_yaml_warn(
+		p->reader, entries[gn_group_of(t, node) - t->groups].drop.at->key_loc,
+		"no stream can reach %s, because it drops TCP port %u%s", t->nodes[node].name, t->gossip.port,
+		gn_serves_outbound_only(t)
+			? " and has no peer that accepts connections; open the port, or give it such a peer"
+			: "; open the port, or use the protocol gossipsub, which also sends over accepted connections");
 	return 0;
 }

@@ -172,6 +172,7 @@ static const struct step {
 	{ gn_planning_pairs, LINKED },
 	{ gn_planning_variables, LINKED },
 	{ gn_planning_power, LINKED },
+	{ gn_planning_outbound_only, LINKED },
 	{ gn_planning_client_addresses, LINKED },
 	{ gn_planning_debuggers, LINKED },
 };

@@ -3,6 +3,7 @@
  * most of them idle, so they are watched with epoll. */
 #include "live/node/gossip/streams.h"
 
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -11,6 +12,7 @@
 #include <sys/socket.h>
 
 #include "live/node/gossip/tcp_socket.h"
+#include "topo/dialing.h"
 
 enum {
 	/* Unsent bytes of a payload that the kernel may hold, so that TCP does not wait for this process. The
@@ -21,6 +23,7 @@ enum {
 	/* Bytes of a payload for which the receiver wakes up; well below TCP's initial receive window. */
 	READ_BATCH = 16 << 10,
 	EVENT_BATCH = 32,
+	LAST_READS = 1024, /* from a connection that is being closed, whose peer might still be sending */
 };
 
 /* A shorter wait is not worth a system call, and the kernel measures it only in ticks of up to 10 ms. */
@@ -29,10 +32,12 @@ enum {
 enum socket_role { LISTENER, OUTGOING, INCOMING };
 
 struct outgoing_stream {
-	int fd; /* reused for each connection to the peer */
+	int fd; /* reused for each connection to the peer; for a return stream, -1 until the peer dials */
 	uint32_t peer;
-	bool is_open; /* connected, or connecting */
-	bool is_due;  /* in the list gn_streams.due */
+	bool is_return; /* see gn_is_return_stream() */
+	bool is_shared; /* the incoming stream uses the same connection */
+	bool is_open;	/* connected, or connecting */
+	bool is_due;	/* in the list gn_streams.due */
 	struct outgoing_stream *next_due;
 	struct gn_stream_queue queue;
 	struct gn_queued_message *current; /* the message that is being written, or NULL */
@@ -102,18 +107,52 @@ static int watch(const struct gn_streams *s, int operation, int fd, enum socket_
 	return epoll_ctl(s->epoll, operation, fd, &e);
 }
 
+/* Read the stream from @peer at the descriptor @fd, which is consumed and may be -1. Return: 0 or -1. */
+static int open_incoming(struct gn_streams *s, uint32_t peer, int fd)
+{
+	if (watch(s, EPOLL_CTL_ADD, fd, INCOMING, peer) < 0) {
+		gn_close_p(&fd);
+		return -1;
+	}
+	s->peers[peer].in = gn_alloc(1, sizeof(struct incoming_stream));
+	s->peers[peer].in->fd = fd;
+	s->peers[peer].in->low_water = 1;
+	return 0;
+}
+
+static void close_incoming(struct gn_streams *s, uint32_t peer)
+{
+	GN_CLEANUP(gn_free_p) struct incoming_stream *in = gn_steal_ptr(&s->peers[peer].in);
+
+	if (!in)
+		return;
+	/* A shared socket outlives this descriptor. The shutdown makes the outgoing stream fail too. */
+	if (s->peers[peer].out && s->peers[peer].out->is_shared) {
+		epoll_ctl(s->epoll, EPOLL_CTL_DEL, in->fd, NULL);
+		set_option(in->fd, SOL_SOCKET, SO_RCVLOWAT, 1);
+		shutdown(in->fd, SHUT_RD);
+	}
+	close(in->fd);
+}
+
 /* ---- sending ---- */
 
 static int add_outgoing(struct gn_streams *s, uint32_t peer, struct gn_err *err)
 {
 	if (s->peers[peer].out)
 		return 0;
-	GN_CLEANUP(gn_close_p) int fd = open_socket(s, err);
+	const bool is_return = gn_is_return_stream(s->topology, s->member, peer);
+	const int fd = is_return ? -1 : open_socket(s, err);
 
-	if (fd < 0)
+	if (fd < 0 && !is_return)
 		return fd;
 	s->peers[peer].out = gn_alloc(1, sizeof(struct outgoing_stream));
-	*s->peers[peer].out = (struct outgoing_stream){ .fd = gn_steal_fd(&fd), .peer = peer };
+	*s->peers[peer].out =
+		(struct outgoing_stream){ .fd = fd,
+					  .peer = peer,
+					  .is_return = is_return,
+					  .is_shared = is_return ||
+						       gn_is_return_stream(s->topology, peer, s->member) };
 	return 0;
 }
 
@@ -131,20 +170,26 @@ static void end_message(struct gn_streams *s, struct outgoing_stream *o)
  * not get the congestion control algorithm, because the process no longer has privileges. */
 static void reset_outgoing(struct gn_streams *s, struct outgoing_stream *o)
 {
+	if (o->is_shared)
+		close_incoming(s, o->peer);
+	end_message(s, o);
 	epoll_ctl(s->epoll, EPOLL_CTL_DEL, o->fd, NULL);
-	if (connect(o->fd, &(struct sockaddr){ .sa_family = AF_UNSPEC }, sizeof(struct sockaddr)) < 0)
+	if (o->is_return)
+		gn_close_p(&o->fd);
+	else if (connect(o->fd, &(struct sockaddr){ .sa_family = AF_UNSPEC }, sizeof(struct sockaddr)) < 0)
 		gn_counter_add(&s->counters->send_errors, 1);
 	o->is_open = false;
-	end_message(s, o);
 	gn_stream_queue_clear(&o->queue);
 }
 
 /* If connect() fails at once, the socket stays closed, and epoll reports that like any later failure. */
 static void open_outgoing(struct gn_streams *s, struct outgoing_stream *o)
 {
-	gn_tcp_socket_connect(o->fd, s->topology, s->member, o->peer);
+	if (!o->is_return)
+		gn_tcp_socket_connect(o->fd, s->topology, s->member, o->peer);
 	o->is_open = true;
-	if (watch(s, EPOLL_CTL_ADD, o->fd, OUTGOING, o->peer) < 0) {
+	if (watch(s, EPOLL_CTL_ADD, o->fd, OUTGOING, o->peer) < 0 ||
+	    (o->is_shared && open_incoming(s, o->peer, fcntl(o->fd, F_DUPFD_CLOEXEC, 0)) < 0)) {
 		gn_counter_add(&s->counters->send_errors, 1);
 		reset_outgoing(s, o);
 	}
@@ -236,22 +281,13 @@ void gn_streams_flush(struct gn_streams *s, gn_time now)
 		o->is_due = false;
 		if (o->is_open)
 			transmit(s, o, now);
-		else
+		else if (!o->is_return)
 			open_outgoing(s, o);
 	}
 	s->due_end = &s->due;
 }
 
 /* ---- receiving ---- */
-
-static void close_incoming(struct gn_streams *s, uint32_t peer)
-{
-	struct incoming_stream *in = gn_steal_ptr(&s->peers[peer].in);
-
-	if (in)
-		close(in->fd);
-	free(in);
-}
 
 /* Read once from the stream of @peer, and close it if it has ended. Return: whether there were bytes. */
 static bool read_piece(struct gn_streams *s, const struct gn_stream_callbacks *cb, uint32_t peer,
@@ -288,6 +324,23 @@ static bool read_piece(struct gn_streams *s, const struct gn_stream_callbacks *c
 	return true;
 }
 
+/* Deliver what is left of a stream from @peer that is about to be closed. */
+static void read_rest(struct gn_streams *s, const struct gn_stream_callbacks *cb, uint32_t peer,
+		      gn_time start)
+{
+	for (unsigned i = 0; i < LAST_READS && s->peers[peer].in && read_piece(s, cb, peer, start); i++)
+		;
+}
+
+static void fail_outgoing(struct gn_streams *s, const struct gn_stream_callbacks *cb,
+			  struct outgoing_stream *o, gn_time start)
+{
+	if (o->is_shared)
+		read_rest(s, cb, o->peer, start);
+	reset_outgoing(s, o);
+	cb->disconnected(cb->context, o->peer);
+}
+
 /* A member has one stream to this one, so a new connection replaces one whose end was never seen. */
 static void accept_incoming(struct gn_streams *s, const struct gn_stream_callbacks *cb, gn_time start)
 {
@@ -299,18 +352,19 @@ static void accept_incoming(struct gn_streams *s, const struct gn_stream_callbac
 		gn_counter_add(&s->counters->send_errors, fd == -ENOBUFS);
 		return;
 	}
-	for (unsigned i = 0; i < EVENT_BATCH && s->peers[peer].in && read_piece(s, cb, peer, start); i++)
-		;
-	close_incoming(s, peer);
-	GN_CLEANUP(gn_free_p) struct incoming_stream *in = gn_alloc(1, sizeof(*in));
+	struct outgoing_stream *o = s->peers[peer].out;
 
-	if (watch(s, EPOLL_CTL_ADD, fd, INCOMING, peer) < 0) {
-		gn_counter_add(&s->counters->send_errors, 1);
+	if (o && o->is_return) {
+		if (o->is_open)
+			fail_outgoing(s, cb, o, start);
+		o->fd = gn_steal_fd(&fd);
+		open_outgoing(s, o);
 		return;
 	}
-	in->fd = gn_steal_fd(&fd);
-	in->low_water = 1;
-	s->peers[peer].in = gn_steal_ptr(&in);
+	read_rest(s, cb, peer, start);
+	close_incoming(s, peer);
+	if (open_incoming(s, peer, gn_steal_fd(&fd)) < 0)
+		gn_counter_add(&s->counters->send_errors, 1);
 }
 
 /* ---- all streams ---- */
@@ -353,8 +407,10 @@ void gn_streams_dispatch(struct gn_streams *s, const struct gn_stream_callbacks 
 				report_wait(cb, o->fd, role, o->last_turn);
 			transmit(s, o, gn_now());
 		} else if (role == OUTGOING) {
-			reset_outgoing(s, o);
-			cb->disconnected(cb->context, peer);
+			/* An earlier event of this batch may have replaced the connection of a return stream.
+			 */
+			if (!o->is_return || poll(&(struct pollfd){ .fd = o->fd, .events = POLLRDHUP }, 1, 0))
+				fail_outgoing(s, cb, o, start);
 		} else if (in) {
 			report_wait(cb, in->fd, role, in->last_read);
 			read_piece(s, cb, peer, start);
@@ -437,7 +493,7 @@ void gn_streams_close(struct gn_streams *s, bool gracefully)
 			continue;
 		if (gracefully)
 			reset_on_close(o->fd, false);
-		close(o->fd);
+		gn_close_p(&o->fd);
 		gn_stream_queue_clear(&o->queue);
 		free(o->current);
 		free(o);

@@ -8,6 +8,9 @@
  * protocol can still cancel it. A payload is written from the zero page, and the receiver discards it without
  * a copy. Sockets are created before privileges are dropped, and reused after a failure, because a machine
  * may reserve CUBIC for privileged processes.
+ *
+ * If only one of two members accepts connections, both streams share one connection (topo/dialing.h). Each
+ * stream still has a descriptor of its own, so that epoll can watch the two directions in different modes.
  */
 #pragma once
 
