@@ -35,6 +35,8 @@ static int compile(const char *text, struct bpf_program *ret, struct gn_err *err
 	__nss_configure_lookup("hosts", "files");
 	int r = lib.pcap_compile(ethernet, ret, text, 1, PCAP_NETMASK_UNKNOWN);
 
+	/* The setting lasts, and the client processes inherit it. This is the one of a node. */
+	__nss_configure_lookup("hosts", "files dns");
 	if (r)
 		r = gn_fail(err, -EINVAL, "%s", lib.pcap_geterr(ethernet));
 	lib.pcap_close(ethernet);
