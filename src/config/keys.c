@@ -719,6 +719,8 @@ static const struct gn_key action_keys[] = {
 	  FIELD(gn_raw_action, settle), .max = GN_RUN_MAX, .value = "1s", .support = &live_only },
 	{ "wipe", "empty the node's private directories before its program starts again", GN_TYPE_BOOL,
 	  FIELD(gn_raw_action, wipe), .max = 1, .value = "false", .support = &live_only },
+	{ "ip", "the IPv4 address with which the node's program starts again; the node's name follows", GN_TYPE_STRING,
+	  FIELD(gn_raw_action, ip), .max = 63, .default_note = "the current address", .support = &live_only },
 	{ "peer", "reset only the connections with these nodes", GN_TYPE_REFERENCES, FIELD(gn_raw_action, peer),
 	  .default_note = "all other nodes", .support = &no_connections },
 	{ "port", "with set, down, up or reset-connections, affect only the traffic from or to this port", GN_TYPE_UINT,

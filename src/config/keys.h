@@ -285,7 +285,7 @@ struct gn_raw_action {
 	struct gn_field expect, timeout, within, background, ready; /* options of a `run` action */
 	struct gn_field drift, sync_delay, write_rate; /* options of the actions `clock` and `disk` */
 	struct gn_field read_delay, probability, path, offset, bytes, lose;
-	struct gn_field wipe, peer, port, may_fail;
+	struct gn_field wipe, ip, peer, port, may_fail;
 	struct gn_field client, value_size; /* options of the action `load` */
 	struct gn_field profile; /* expanded before validation, except in an interactively injected fault */
 };

@@ -60,18 +60,18 @@
 	     ("kill the processes of these nodes immediately", GN_TYPE_REFERENCES, \
 	      .synonyms = "crash stop"), \
 	     .targets = GN_ACTS_ON_PROCESSES, .kind = GN_FAULT_STOPPED, .inverse = GN_ACTION_RESTART, \
-	     .accepts = "for every repeat wipe expect process", .example = "n1 n2 for=3s", \
+	     .accepts = "for every repeat wipe ip expect process", .example = "n1 n2 for=3s", \
 	     .summary = "kill the processes of nodes", .state = "killed") \
 	VERB(LEAVE, "leave", \
 	     ("stop these nodes gracefully, after a last exchange with their peers", GN_TYPE_REFERENCES), \
 	     .targets = GN_ACTS_ON_PROCESSES, .kind = GN_FAULT_STOPPED, .inverse = GN_ACTION_RESTART, \
-	     .is_stamped_before = true, .accepts = "for every repeat wipe expect", .example = "n1", \
+	     .is_stamped_before = true, .accepts = "for every repeat wipe ip expect", .example = "n1", \
 	     .summary = "make nodes leave gracefully", .state = "left") \
 	VERB(RESTART, "restart", \
 	     ("start those of these nodes that are stopped, or else restart their programs", \
 	      GN_TYPE_REFERENCES), \
 	     .targets = GN_ACTS_ON_PROCESSES, .kind = GN_FAULT_STOPPED, .clears = true, \
-	     .is_stamped_before = true, .accepts = "wipe expect", .example = "n1 wipe=true", \
+	     .is_stamped_before = true, .accepts = "wipe ip expect", .example = "n1 wipe=true", \
 	     .summary = "restart nodes; wipe deletes their files", .preset = "n1", .state = "up") \
 	VERB(ROLL, "roll", \
 	     ("restart or upgrade the programs of these nodes one after another, each when the last is " \
@@ -94,14 +94,14 @@
 	     ("cut the power of these nodes: they go silent, and lose their processes and connections", \
 	      GN_TYPE_REFERENCES, .synonyms = "poweroff power-loss shutdown"), \
 	     .targets = GN_ACTS_ON_HOSTS, .kind = GN_FAULT_STOPPED, .inverse = GN_ACTION_POWER_ON, \
-	     .switches_power = true, .accepts = "for every repeat wipe expect lose", \
+	     .switches_power = true, .accepts = "for every repeat wipe ip expect lose", \
 	     .example = "n1 for=3s", \
 	     .summary = "cut the power of nodes: no FIN, no RST", .state = "powered off") \
 	VERB(POWER_ON, "power-on", \
 	     ("restore the power of these nodes, and start their processes", GN_TYPE_REFERENCES, \
 	      .synonyms = "poweron boot"), \
 	     .targets = GN_ACTS_ON_HOSTS, .kind = GN_FAULT_STOPPED, .switches_power = true, .clears = true, \
-	     .is_idempotent = true, .is_stamped_before = true, .accepts = "wipe expect", .example = "n1", \
+	     .is_idempotent = true, .is_stamped_before = true, .accepts = "wipe ip expect", .example = "n1", \
 	     .summary = "restore the power of nodes", .state = "up") \
 	VERB(RESET_CONNECTIONS, "reset-connections", \
 	     ("reset the established TCP connections of these nodes", GN_TYPE_REFERENCES, \

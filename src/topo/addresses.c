@@ -2,6 +2,8 @@
 /* Finds the node that has an IP address. */
 #include "topo/addresses.h"
 
+#include "topo/new_addresses.h"
+
 static int compare(const void *a, const void *b)
 {
 	return gn_ip_compare(a, b); /* ip is the first member */
@@ -27,7 +29,7 @@ static uint32_t keep_unique(struct gn_owner *all, uint32_t n)
 struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n)
 {
 	const struct gn_ethernet *e = t->ethernet;
-	uint32_t room = t->n_nodes + 1, n = 0;
+	uint32_t room = t->n_nodes + 1 + (gn_new_addresses_of(t) ? e->new_addresses->n : 0), n = 0;
 
 	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
 		room += e->interfaces[i].n_ips + 1;
@@ -42,6 +44,8 @@ struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n)
 	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
 		if (e->interfaces[i].reserved.family && !e->untuned)
 			all[n++] = (struct gn_owner){ e->interfaces[i].reserved, e->interfaces[i].node };
+	GN_EACH_NEW_ADDRESS (o, t)
+		all[n++] = *o;
 	*ret_n = keep_unique(all, n);
 	return all;
 }

@@ -9,7 +9,7 @@ struct gn_owner {
 	uint32_t node;
 };
 
-/* Return the static and DHCP-reserved addresses that belong to exactly one node, in ascending order. The
+/* Return the static, new and DHCP-reserved addresses that belong to exactly one node, in ascending order. The
  * caller frees the array. */
 struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n);
 

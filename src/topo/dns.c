@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "topo/hosts.h"
+#include "topo/new_addresses.h"
 
 enum {
 	TTL_S = 600, /* as in Docker */
@@ -35,6 +36,7 @@ struct question {
 struct answer {
 	uint8_t *data;
 	size_t n, max;
+	uint16_t ttl; /* in seconds */
 	uint16_t n_records;
 	bool truncated;
 };
@@ -67,6 +69,8 @@ void gn_dns_zone_init(struct gn_dns_zone *z, const struct gn_topology *t)
 	size_t cap = 0, kept = 0;
 
 	*z = (struct gn_dns_zone){ .t = t };
+	if (!t->nets)
+		return;
 	for (const struct gn_net_port *port = t->nets->ports; port < t->nets->ports + t->nets->n_ports;
 	     port++) {
 		const struct gn_node *node = &t->nodes[port->node];
@@ -171,7 +175,7 @@ static void put_record(struct answer *a, uint16_t type, const void *data, size_t
 	a->truncated |= a->n + 2 + NS_RRFIXEDSZ + size > a->max;
 	if (a->truncated)
 		return;
-	const size_t fields[] = { NS_CMPRSFLGS << 8 | NS_HFIXEDSZ, type, ns_c_in, 0, TTL_S, size };
+	const size_t fields[] = { NS_CMPRSFLGS << 8 | NS_HFIXEDSZ, type, ns_c_in, 0, a->ttl, size };
 
 	for (size_t i = 0; i < GN_ARRAY_LEN(fields); i++)
 		put16(a, fields[i]);
@@ -239,14 +243,37 @@ static bool answer_forward(struct gn_dns_zone *z, uint32_t net, const struct que
 	return true;
 }
 
+/* Answer from the current addresses in a topology without networks. Return whether the name exists. */
+static bool answer_current(const struct gn_topology *t, uint32_t from, const struct question *q,
+			   struct answer *a)
+{
+	const bool is_reverse = strcasestr(q->name, ".in-addr.arpa");
+	bool exists = false;
+
+	for (uint32_t v = 0; v < t->n_nodes; v++) {
+		const struct gn_ip ip = gn_changes_address(t, v) ? gn_ip_from_u32(gn_current_ip(t, v), 32)
+								 : gn_host_address(t, v);
+
+		if (!gn_ip_to_u32(&ip) || gn_is_sidecar(t, v) ||
+		    !(is_reverse ? is_reverse_of(q->name, &ip) : gn_host_has_name(t, from, v, q->name)))
+			continue;
+		exists = true;
+		if (is_reverse && q->type == ns_t_ptr)
+			put_pointer(a, gn_host_name(t, v), gn_domain_name(t, v));
+		else if (!is_reverse && q->type == ns_t_a)
+			put_record(a, ns_t_a, ip.bytes, gn_ip_size(&ip));
+	}
+	return exists;
+}
+
 /* Use the first of the node's networks that has records for the question. Return the response code. */
 static int resolve(struct gn_dns_zone *z, uint32_t node, const struct question *q, struct answer *a)
 {
 	const struct gn_nets *nets = z->t->nets;
-	bool exists = false;
+	bool exists = !nets && q->class == ns_c_in && answer_current(z->t, node, q, a);
 
-	for (uint32_t k = nets->first_port[node];
-	     q->class == ns_c_in && !a->n_records && k < nets->first_port[node + 1]; k++)
+	for (uint32_t k = nets ? nets->first_port[node] : 0;
+	     nets && q->class == ns_c_in && !a->n_records && k < nets->first_port[node + 1]; k++)
 		exists |= answer_forward(z, nets->ports[k].net, q, a) ||
 			  answer_reverse(z->t, nets->ports[k].net, q, a);
 	if (exists)
@@ -267,6 +294,7 @@ size_t gn_dns_answer(struct gn_dns_zone *z, uint32_t node, const uint8_t *query,
 	const size_t max = stream ? GN_DNS_MESSAGE_MAX : q.udp_max ? q.udp_max : NS_PACKETSZ;
 	struct answer a = { .data = memcpy(ret, query, q.end),
 			    .n = q.end,
+			    .ttl = z->t->nets ? TTL_S : 0, /* a cache must not keep a changing address */
 			    .max = max - (q.udp_max ? OPT_SIZE : 0) };
 
 	if (code == ns_r_noerror)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The answers of the name server that nodes on `networks:` query (RFC 1035, 3596 and 6891), without any I/O.
- */
+/* The answers of the built-in name server (RFC 1035, 3596 and 6891), without any I/O. It serves `networks:`,
+ * and topologies in which a node changes its address. */
 #pragma once
 
 #include "topo/networks.h"
@@ -14,7 +14,7 @@ struct gn_dns_zone {
 	uint32_t *rotations; /* by name and address family: the number of answers so far */
 };
 
-/* Index the names of @t, which must have networks. The index lasts as long as the process. */
+/* Index the names of the networks of @t. The index lasts as long as the process. */
 void gn_dns_zone_init(struct gn_dns_zone *z, const struct gn_topology *t);
 
 /* Answer the @n untrusted bytes of @query, which @node sent over TCP if @stream is set and otherwise over

@@ -154,6 +154,7 @@ struct gn_ethernet {
 	/* The nodes with the routes and uplinks of `lan: direct`, along which the simulator forwards packets.
 	 * NULL if the topology cannot be simulated. */
 	const struct gn_node *direct_nodes;
+	struct gn_new_addresses *new_addresses; /* see new_addresses.h; may be NULL */
 };
 
 /* Return the source prefix to which the route @r of the node @s is limited, or NULL. */

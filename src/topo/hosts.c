@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "topo/networks.h"
+#include "topo/new_addresses.h"
 
 struct hosts {
 	const struct gn_topology *t;
@@ -57,8 +58,7 @@ static bool is_among(const char *name, const char *const *names, uint32_t n, con
 	return n;
 }
 
-/* Return whether @name is one of the names of the node @v that the node @from can resolve. */
-static bool has_name(const struct gn_topology *t, uint32_t from, uint32_t v, const char *name)
+bool gn_host_has_name(const struct gn_topology *t, uint32_t from, uint32_t v, const char *name)
 {
 	const char *const own[] = { t->nodes[v].name, t->nodes[v].group, gn_host_name(t, v) },
 			  *const * aliases;
@@ -97,12 +97,21 @@ uint32_t gn_node_of_host(const struct gn_topology *t, uint32_t from, const char 
 	if (n && t->nets) /* the name server is not asked */
 		return n == 1 ? node : GN_NONE;
 	for (uint32_t v = 0; v < t->n_nodes - t->hidden_switch; v++) {
-		if (v != node && !gn_is_sidecar(t, v) && has_name(t, from, v, name)) {
+		if (v != node && !gn_is_sidecar(t, v) && gn_host_has_name(t, from, v, name)) {
 			node = v;
 			n++;
 		}
 	}
 	return n == 1 ? node : GN_NONE;
+}
+
+/* A name that /etc/hosts lists would never reach the name server. */
+static bool is_of_changing_node(const struct gn_topology *t, const char *name)
+{
+	GN_EACH_NEW_ADDRESS (o, t)
+		if (gn_host_has_name(t, o->node, o->node, name))
+			return true;
+	return false;
 }
 
 /* The first name of a line is the result of a reverse lookup. */
@@ -119,10 +128,11 @@ static void write_line(const struct hosts *h, uint32_t v, const struct gn_ip *ip
 		fprintf(f, " %.*s", (int)strcspn(host, "."), host);
 	if (!h->own && strcmp(host, n->name))
 		fprintf(f, " %s", n->name);
-	if (!h->own && strcmp(n->name, n->group))
+	if (!h->own && strcmp(n->name, n->group) && !is_of_changing_node(h->t, n->group))
 		fprintf(f, " %s", n->group);
 	for (uint32_t k = 0; !h->own && k < n_aliases; k++)
-		fprintf(f, " %s", aliases[k]);
+		if (!is_of_changing_node(h->t, aliases[k]))
+			fprintf(f, " %s", aliases[k]);
 	fputc('\n', f);
 }
 
@@ -195,7 +205,7 @@ char *gn_hosts_text(const struct gn_topology *t, bool all)
 
 	write_localhost(t, gn_string_begin(&text));
 	for (uint32_t v = 0; v < t->n_nodes; v++)
-		if (!gn_is_sidecar(t, v))
+		if (!gn_is_sidecar(t, v) && !gn_changes_address(t, v))
 			write_node(&(struct hosts){ .t = t, .all = all }, v, text.f);
 	return gn_string_finish(&text);
 }

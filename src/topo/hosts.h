@@ -33,6 +33,9 @@ uint32_t gn_aliases(const struct gn_topology *t, uint32_t node, const char *cons
 /* Return the IPv4 address that the name of @node resolves to, or 0.0.0.0 if the plan has none. */
 struct gn_ip gn_host_address(const struct gn_topology *t, uint32_t node);
 
+/* Return whether @name is one of the names of the node @v that the node @from can resolve. */
+bool gn_host_has_name(const struct gn_topology *t, uint32_t from, uint32_t v, const char *name);
+
 /* Return the only node that the host name @name denotes in the node @from, or GN_NONE. */
 uint32_t gn_node_of_host(const struct gn_topology *t, uint32_t from, const char *name);
 
@@ -42,7 +45,8 @@ void gn_hosts_write_line(const struct gn_topology *t, uint32_t node, const struc
 
 /*
  * Return the content of an /etc/hosts file for the topology's nodes. It lists every static address if @all
- * is true, and otherwise only each node's first IPv4 and first IPv6 address. The caller frees the text.
+ * is true, and otherwise only each node's first IPv4 and first IPv6 address. It omits the names of the nodes
+ * that change their address. The caller frees the text.
  */
 char *gn_hosts_text(const struct gn_topology *t, bool all);
 

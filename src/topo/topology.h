@@ -202,6 +202,7 @@ struct gn_action {
 	bool may_fail;		 /* the operation counts even if its command fails */
 	bool wipes;		 /* the program's next start begins with empty private directories */
 	bool expects_crash;	 /* the program must exit abnormally after this action */
+	uint32_t ip;		 /* if not 0, the address with which the only target starts again */
 	/*
 	 * The targets depend on the action. SET and RESET have link directions (2 * link + direction), or
 	 * no targets in an ideal network. DOWN and UP have links. PARTITION, CUT, UNCUT, HEAL and an action

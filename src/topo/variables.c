@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "topo/variables.h"
 
-#include "topo/ethernet.h"
 #include "topo/exchange.h"
+#include "topo/new_addresses.h"
 
 /* ---- the variables of a node ---- */
 
@@ -11,7 +11,7 @@
 static struct gn_ip own_address(const struct gn_topology *t, uint32_t node)
 {
 	const struct gn_setup *s = t->ethernet && !t->nodes[node].ip ? &t->ethernet->setups[node] : NULL;
-	const struct gn_ip ipv4 = gn_ip_from_u32(t->nodes[node].ip, 32), *ipv6 = NULL;
+	const struct gn_ip ipv4 = gn_ip_from_u32(gn_current_ip(t, node), 32), *ipv6 = NULL;
 
 	for (uint32_t i = 0; s && i < s->n_interfaces; i++) {
 		const struct gn_interface *interface = &s->interfaces[i];

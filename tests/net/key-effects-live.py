@@ -244,6 +244,8 @@ add("host", "schedule.", IDLE + "schedule: {@}", **{"power-off": ("~a", "~b")})
 add("host", "schedule.", IDLE + "schedule: {power-off: [~a, ~b]}, {@}", **{"power-on": ("~a", "~b")})
 add("host", "schedule.", IDLE + "look: ls /tmp/x\nschedule: {node: ~a, run: touch /tmp/x}, {@ restart: ~a}",
     wipe="true")
+add("alone", "schedule.", IDLE + "links: {between: [~a, ~b], a: {ip: 10.1.0.2/24}}\nlook: getent hosts ~b ~a"
+    "\nschedule: {@ restart: ~a}", ip="10.1.0.77")
 add("host", "schedule.", IDLE + "schedule: {@ settle: 0s}", roll=("~a", "~b"))
 add("host", "schedule.", IDLE + "schedule: {@ signal: WINCH, node: ~a}"
     "\nsql: SELECT detail LIKE '%no effect%' FROM action WHERE target GLOB :names", process="absent")

@@ -201,6 +201,8 @@ CASES += [
      None, "a"),
     ("schedule.wipe", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "restart: n2",
      None, "true"),
+    ("schedule.ip", PROGRAM.replace("@", "") + "\ngossip: {}\nevents: []\n" + ENTRY % "restart: n2",
+     None, "10.0.0.2"),
 ]
 LOAD = "gossip: {}\nclients: [{name: k, node: n1, command: echo $PADDING}]\n" + ENTRY
 CASES += [("schedule.load", LOAD % "for: 1ms", "50%", "200%"),

@@ -17,6 +17,7 @@
 #include "topo/check.h"
 #include "topo/client.h"
 #include "topo/ethernet.h"
+#include "topo/new_addresses.h"
 #include "topo/published_ports.h"
 #include "util/log.h"
 #include "util/sysctl.h"
@@ -223,8 +224,8 @@ static int raise_limits(struct needs *n, const struct gn_topology *t, struct gn_
 	static const char *const program_limits[] = { "user.max_pid_namespaces", "user.max_mnt_namespaces",
 						      "user.max_uts_namespaces", "user.max_ipc_namespaces" };
 	const uint32_t listeners = t->published ? 2 * t->published->n : 0;
-	const uint64_t own_files = (t->nets ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)n->nodes + n->programs +
-				   listeners + gn_route_watch_descriptors(t);
+	const uint64_t own_files = (gn_has_embedded_dns(t) ? GN_DNS_FILES_PER_NODE : 1) * (uint64_t)n->nodes +
+				   n->programs + listeners + gn_route_watch_descriptors(t);
 	const uint64_t stream_files = gn_has_streams(t) ? gn_streams_descriptors(t) : 0;
 
 	/* The gossip processes inherit the limit of the main process. */

@@ -7,7 +7,9 @@
 #include "live/faults/orders.h"
 #include "live/faults/programs.h"
 #include "live/net/connections.h"
+#include "live/net/services/dhcp.h"
 #include "live/node/triggers.h"
+#include "topo/new_addresses.h"
 #include "util/proc.h"
 #include "util/observer.h"
 
@@ -24,6 +26,25 @@ static int join_limits(struct gn_live_faults *c, uint32_t node, struct gn_err *e
 	for (const struct gn_node_process *p = &c->o.nodes->processes[node]; r == 0 && p; p = p->beside)
 		r = p->is_shared ? 0 : gn_cgroups_join(c->o.cgroups, name_of(c, node), p->pid, err);
 	return r;
+}
+
+/* Give @node, whose program is stopped, the address with which @a starts it, if @a has one. */
+static int change_address(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			  struct gn_err *err)
+{
+	const struct gn_topology *t = c->o.topology;
+
+	if (!a->ip || a->ip == gn_current_ip(t, node))
+		return 0;
+	const struct gn_interface *i = t->ethernet->setups[node].interfaces;
+	const struct gn_ip ip = gn_ip_from_u32(a->ip, i->ips->bits);
+	const int r = gn_network_change_address(c->o.network, i, gn_current_ip(t, node), a->ip, err);
+
+	if (r < 0)
+		return gn_wrap(err, r, "node %s", name_of(c, node));
+	gn_new_addresses_of(t)->current[node] = a->ip;
+	gn_store_address(c->o.store, i, &ip, "restart");
+	return 0;
 }
 
 /* Restart a node as of the planned time of the action. Events planned before that time are skipped; later
@@ -44,7 +65,8 @@ static int restart(struct gn_live_faults *c, const struct gn_action *a, uint32_t
 		gn_order_runner_report_restart(c, node, a->at, row);
 	else
 		gn_faults_record_restart(c, node, a->at, row);
-	int r = gn_nodes_restart(c->o.nodes, node, born, c->o.network, err);
+	int r = change_address(c, a, node, err)
+			?: gn_nodes_restart(c->o.nodes, node, born, c->o.network, err);
 
 	if (r == 0)
 		r = join_limits(c, node, err);
@@ -218,7 +240,7 @@ static int (*const operations[GN_N_VERBS])(struct gn_live_faults *c, const struc
  * a fault does not kill a program that another action has already started. */
 static bool replaces_running(const struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
 {
-	return !a->ends && (a->wipes || (c->o.topology->nodes[node].program && !c->revives));
+	return !a->ends && (a->wipes || a->ip || (c->o.topology->nodes[node].program && !c->revives));
 }
 
 static bool names_stopped_node(const struct gn_live_faults *c, const struct gn_action *a)
@@ -243,9 +265,10 @@ bool gn_faults_must_wait(const struct gn_live_faults *c, const struct gn_action 
 	return false;
 }
 
-static void record_missed_wipe(struct gn_live_faults *c, const struct gn_action *a, uint32_t node)
+static void record_missed(struct gn_live_faults *c, const struct gn_action *a, uint32_t node,
+			  const char *what)
 {
-	GN_CLEANUP(gn_free_p) char *subject = gn_format("the wipe of %s", name_of(c, node));
+	GN_CLEANUP(gn_free_p) char *subject = gn_format("the %s of %s", what, name_of(c, node));
 
 	gn_store_gap(c->o.store,
 		     (struct gn_gap){ GN_GAP_MISSED_FAULT, elapsed(c), node, subject,
@@ -269,8 +292,12 @@ static int act_on_unchanged(struct gn_live_faults *c, const struct gn_action *a,
 	if (a->wipes && is_stopped) /* the wipe happens when the other fault ends */
 		gn_faults_prepare_start(c, a, node);
 	else if (a->wipes && a->ends)
-		record_missed_wipe(c, a, node);
+		record_missed(c, a, node, "wipe");
 	gn_faults_expect_crash(c, a, node);
+	if (a->ip && is_stopped)
+		return change_address(c, a, node, err);
+	if (a->ip && a->ip != gn_current_ip(c->o.topology, node))
+		record_missed(c, a, node, "new address");
 	return operations[a->what] ? operations[a->what](c, a, node, row, err) : 0;
 }
 

@@ -478,16 +478,26 @@ void gn_msg_ip_neighbor(struct nlmsghdr *m, const struct gn_neighbor *n)
 	put_ip(m, NDA_DST, &n->ip);
 }
 
-void gn_msg_proxy_arp(struct nlmsghdr *m, uint32_t index)
+static void enable_ipv4_setting(struct nlmsghdr *m, uint32_t index, uint16_t setting)
 {
 	new_link(m, index, 0);
 	struct nlattr *spec = mnl_attr_nest_start(m, IFLA_AF_SPEC);
 	struct nlattr *family = mnl_attr_nest_start(m, AF_INET);
 	struct nlattr *settings = mnl_attr_nest_start(m, IFLA_INET_CONF);
-	mnl_attr_put_u32(m, IPV4_DEVCONF_PROXY_ARP, 1);
+	mnl_attr_put_u32(m, setting, 1);
 	mnl_attr_nest_end(m, settings);
 	mnl_attr_nest_end(m, family);
 	mnl_attr_nest_end(m, spec);
+}
+
+void gn_msg_proxy_arp(struct nlmsghdr *m, uint32_t index)
+{
+	enable_ipv4_setting(m, index, IPV4_DEVCONF_PROXY_ARP);
+}
+
+void gn_msg_promote_secondaries(struct nlmsghdr *m, uint32_t index)
+{
+	enable_ipv4_setting(m, index, IPV4_DEVCONF_PROMOTE_SECONDARIES);
 }
 
 void gn_msg_ip_address(struct nlmsghdr *m, uint32_t index, const struct gn_ip *ip)

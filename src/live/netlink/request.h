@@ -122,6 +122,8 @@ void gn_msg_passthru(struct nlmsghdr *m, const char *name, uint32_t index, uint3
 void gn_msg_vxlan_remote(struct nlmsghdr *m, uint32_t index, const struct gn_ip *remote);
 
 void gn_msg_proxy_arp(struct nlmsghdr *m, uint32_t index);
+/* Let another address of the same subnet take over when the first address of an interface is removed. */
+void gn_msg_promote_secondaries(struct nlmsghdr *m, uint32_t index);
 
 /* Build a request that adds or replaces an IPv4 or IPv6 address, with its prefix route, on the interface
  * @index. */

@@ -11,6 +11,7 @@
 
 #include "live/net/services/nameserver.h"
 #include "topo/hosts.h"
+#include "topo/new_addresses.h"
 #include "util/mount.h"
 #include "util/save.h"
 #include "util/sha256.h"
@@ -30,7 +31,8 @@ static void write_records(const struct gn_topology *t, FILE *f)
 			continue;
 		fprintf(f, "%s%c%s%c%s%c", t->nodes[node].name, '\0', gn_host_name(t, v), '\0',
 			gn_domain_name(t, v), '\0');
-		gn_hosts_write_own(t, v, f);
+		if (!gn_new_addresses_of(t)) /* otherwise the nodes keep the common file */
+			gn_hosts_write_own(t, v, f);
 		fputc('\0', f);
 		gn_hosts_write_extra(t, v, f);
 		fprintf(f, "%c%s%c", '\0', gn_resolv_conf_lines(t, v), '\0');
@@ -105,7 +107,8 @@ int gn_name_files_read(int hosts, const char *node, struct gn_name_files *ret, s
 	snprintf(ret->host_name, sizeof(ret->host_name), "%s", record[HOST_NAME]);
 	snprintf(ret->domain_name, sizeof(ret->domain_name), "%s", record[DOMAIN_NAME]);
 	ret->hostname = gn_format("%s\n", ret->host_name);
-	ret->hosts = insert_extra(server.family ? record[OWN_HOSTS] : all, record[EXTRA_HOSTS]);
+	ret->hosts = insert_extra(server.family && *record[OWN_HOSTS] ? record[OWN_HOSTS] : all,
+				  record[EXTRA_HOSTS]);
 	ret->resolv_conf =
 		gn_format("nameserver %s\n%s%s", server.family ? GN_IP(&server) : "127.0.0.1",
 			  gn_ip_compare(&server, &embedded) ? "" : "options ndots:0\n", record[RESOLV_CONF]);

@@ -6,6 +6,7 @@
 #include "topo/evaluation/capture.h"
 #include "topo/evaluation/evaluation.h"
 #include "topo/networks.h"
+#include "topo/new_addresses.h"
 #include "topo/packet_filter.h"
 
 /* ---- links ---- */
@@ -100,16 +101,21 @@ static uint32_t node_of(const struct gn_planning *p, const char *word, size_t n)
 	return p->t.nodes[node].ip ? node : GN_NONE;
 }
 
-/* A node on several networks stands for its IPv4 addresses on all of them. */
+/* A node stands for its IPv4 addresses on all its networks, and for its new addresses. */
 static void write_addresses(const struct gn_topology *t, uint32_t node, FILE *f)
 {
 	const uint32_t first = t->nets ? t->nets->first_port[node] : 0,
 		       end = t->nets ? t->nets->first_port[node + 1] : 0;
 	const struct gn_ip ip = gn_ip_from_u32(t->nodes[node].ip, 32);
+	const bool has_several = end - first > 1 || gn_changes_address(t, node);
 
-	fprintf(f, end - first > 1 ? "(%s" : "%s", GN_IP(&ip));
+	fprintf(f, has_several ? "(%s" : "%s", GN_IP(&ip));
 	for (uint32_t k = first + 1; k < end; k++)
-		fprintf(f, " or %s%s", GN_IP(t->nets->ports[k].ip), k + 1 == end ? ")" : "");
+		fprintf(f, " or %s", GN_IP(t->nets->ports[k].ip));
+	GN_EACH_NEW_ADDRESS (o, t)
+		if (o->node == node)
+			fprintf(f, " or %s", GN_IP(&o->ip));
+	fputs(has_several ? ")" : "", f);
 }
 
 /* Return a copy of the filter with node names replaced by addresses. */

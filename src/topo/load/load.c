@@ -166,6 +166,7 @@ static const struct step {
 	{ gn_planning_routes, LINKED | NETWORK_ONLY },
 	{ gn_planning_ethernet, LINKED | NETWORK_ONLY },
 	{ gn_planning_naming, LINKED | NETWORK_ONLY },
+	{ gn_planning_new_addresses, LINKED },
 	{ gn_planning_configured, LINKED | IDEAL },
 	{ gn_planning_capture, LINKED | IDEAL | NETWORK_ONLY },
 	{ gn_planning_checks, LINKED | IDEAL },

@@ -15,6 +15,7 @@
 #include "topo/client.h"
 #include "topo/load/load.h"
 #include "topo/machines/distances.h"
+#include "topo/new_addresses.h"
 #include "topo/plan/planning.h"
 
 /* ---- clusters ---- */
@@ -451,6 +452,11 @@ int gn_topology_place(struct gn_topology *t, const struct gn_placed_machine *mac
 {
 	if (t->ideal) /* it has no array of nodes, and cannot run */
 		return gn_topology_check_live(t, err);
+	if (gn_new_addresses_of(t))
+		return gn_fail(
+			err, -EINVAL,
+			"%s: the other machines would not learn of a new address; remove the key \"ip\", or run on one machine",
+			gn_new_addresses_of(t)->place);
 	struct placer p = { .t = t, .n_bins = n };
 	uint16_t *machine_of = gn_arena_alloc(&p.arena, t->n_nodes * sizeof(*machine_of));
 

@@ -28,6 +28,7 @@ static struct use find_requirement(const struct gn_planning *p)
 {
 	const struct gn_schema *s = &gn_node_schema;
 	const struct gn_raw_node *nodes = p->raw->nodes.items;
+	const struct gn_raw_action *entries = p->raw->schedule.items;
 	struct use u = { 0 };
 
 	if (p->nets)
@@ -47,6 +48,9 @@ static struct use find_requirement(const struct gn_planning *p)
 		note(&u, "routing", p->raw->routing.at->key_loc);
 	if (p->raw->tuned.at && !p->raw->tuned.number)
 		note(&u, "tuned", p->raw->tuned.at->key_loc);
+	for (uint32_t i = 0; i < p->raw->schedule.n; i++)
+		if (entries[i].ip.at)
+			note(&u, "a new address", entries[i].ip.at->key_loc);
 	return u;
 }
 

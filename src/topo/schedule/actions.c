@@ -23,6 +23,7 @@ struct gn_action gn_action_end(const struct gn_action *a, gn_time at)
 	end.ends = true;
 	end.wipes = end.expects_crash = false;
 	end.loses = 0;
+	end.ip = 0;
 	end.values = NULL;
 	end.value = a->what == GN_ACTION_DOWN ? a->value : 0;
 	end.detail = "clear";

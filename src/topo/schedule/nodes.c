@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Plans the schedule's actions on nodes, such as kills, signals, rolls, power losses, file corruption and
- * connection resets: their targets, and their options `wipe` and `expect: crash`. */
+ * connection resets: their targets, and their options `wipe`, `ip` and `expect: crash`. */
 #include <signal.h>
 #include <strings.h>
 
 #include "topo/container.h"
 #include "topo/disk.h"
+#include "topo/new_addresses.h"
 #include "topo/schedule/schedule.h"
+#include "topo/schedule/selectors.h"
 
 /* ---- targets ---- */
 
@@ -443,7 +445,7 @@ void gn_schedule_signal(struct gn_schedule *s)
 
 void gn_schedule_kill(struct gn_schedule *s)
 {
-	const struct gn_yaml *of_restart = s->raw->lasting.at ?: s->raw->wipe.at;
+	const struct gn_yaml *of_restart = s->raw->lasting.at ?: s->raw->wipe.at ?: s->raw->ip.at;
 
 	if (!s->raw->process.at)
 		gn_schedule_on_nodes(s);
@@ -456,7 +458,18 @@ void gn_schedule_kill(struct gn_schedule *s)
 		plan_signal(s, &(struct named_signal){ "KILL", SIGKILL, NULL }, "process");
 }
 
-/* ---- wipe, and expect: crash ---- */
+/* ---- wipe, ip, and expect: crash ---- */
+
+/* Return the address in the key `ip`, or 0 if that is missing or invalid. */
+static uint32_t new_address(const struct gn_raw_action *raw)
+{
+	struct gn_ip ip;
+
+	return raw->ip.text && !strchr(raw->ip.text, '/') && gn_ip_parse(raw->ip.text, &ip) &&
+			       ip.family == AF_INET
+		       ? gn_ip_to_u32(&ip)
+		       : 0;
+}
 
 static bool expects_crash(const struct gn_raw_action *raw)
 {
@@ -477,6 +490,9 @@ void gn_schedule_set_crash_options(const struct gn_schedule *s, struct gn_action
 	a->expects_crash = expects_crash(s->raw);
 	if (a->wipes)
 		a->detail = "wipe";
+	if ((a->ip = new_address(s->raw)))
+		a->detail =
+			gn_arena_format(&s->p->arena, "%sip %s", a->wipes ? "wipe, " : "", s->raw->ip.text);
 }
 
 static void check_option(struct gn_schedule *s, size_t first, const struct gn_field *f, const char *what)
@@ -491,12 +507,45 @@ static void check_option(struct gn_schedule *s, size_t first, const struct gn_fi
 						: "add the key \"for\"");
 }
 
+/* The network is planned later, and gn_planning_new_addresses() checks the rest. */
+static void check_new_address(struct gn_schedule *s, size_t first)
+{
+	const struct gn_action *a = &s->drafts[first].action;
+	const struct gn_topology *t = &s->p->t;
+	const struct gn_yaml *y = s->raw->ip.at;
+	char text[GN_NODE_NAME_MAX + 1];
+	const char *name = gn_node_name(t, a->targets[0], text);
+
+	if (!new_address(s->raw))
+		gn_value_error(
+			s->p, y,
+			"the key \"ip\" needs an IPv4 address without a prefix length, such as 10.1.0.77");
+	else if (a->n_targets > 1 || (a->selection && a->selection->n))
+		gn_key_error(
+			s->p, y,
+			"an address belongs to one node; name a single node without sidecars, and use no selector");
+	else if (gn_member_of(t, a->targets[0]) != GN_NONE && (!t->gossip.by_programs || t->gossip.maelstrom))
+		gn_key_error(
+			s->p, y,
+			"%s cannot change its address, because its gossip peers identify it by the planned one; remove \"ip\", or leave the node out of \"gossip.on\"",
+			name);
+	else if (!s->p->raw && !gn_may_have_address(t, a->targets[0], new_address(s->raw)))
+		gn_value_error(
+			s->p, y,
+			"the network is not prepared for this address of %s; use one that an entry of the schedule gives it",
+			name);
+	else
+		check_option(s, first, &s->raw->ip, "ip");
+}
+
 void gn_schedule_check_crash_options(struct gn_schedule *s, size_t first)
 {
 	const struct gn_raw_action *raw = s->raw;
 
 	if (raw->wipe.number)
 		check_option(s, first, &raw->wipe, "wipe");
+	if (raw->ip.at && first < s->n)
+		check_new_address(s, first);
 	if (raw->expect.at && s->verb == GN_ACTION_RUN && expects_crash(raw))
 		gn_value_error(s->p, raw->expect.at,
 			       "\"expect: crash\" applies to faults; for a command, write \"expect: fail\"");

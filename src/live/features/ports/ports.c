@@ -22,6 +22,7 @@
 #include "live/phases/emulation.h"
 #include "store/gaps.h"
 #include "topo/networks.h"
+#include "topo/new_addresses.h"
 #include "util/fd_passing.h"
 #include "util/log.h"
 #include "util/privileges.h"
@@ -246,7 +247,7 @@ static struct gn_ip current_address(void)
 static int connect_in_node(const struct gn_ports *p, const struct gn_network *net, uint32_t index)
 {
 	const struct gn_published_port *port = &p->bound.all[index];
-	const uint32_t planned = p->t->nodes[port->node].ip;
+	const uint32_t planned = gn_current_ip(p->t, port->node);
 	const bool is_direct = !crosses_links(p->t, port);
 	const struct gn_net_port *shared =
 		is_direct ? NULL : gn_nets_shared_port(p->t, port->from, port->node);

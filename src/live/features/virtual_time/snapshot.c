@@ -10,6 +10,7 @@
 #include "live/phases/emulation.h"
 #include "live/uml/virtual_kernel.h"
 #include "store/directory.h"
+#include "topo/new_addresses.h"
 #include "util/printable.h"
 #include "util/proc.h"
 #include "util/save.h"
@@ -33,7 +34,7 @@ static const char *endpoint(const struct gn_topology *t, const char *hex, unsign
 		inet_ntop(is_v4 ? AF_INET : AF_INET6, is_v4 ? (const void *)&v4 : &a, text, sizeof(text));
 
 	for (uint32_t v = 0; is_v4 && v4 && v < t->n_nodes; v++)
-		if (t->nodes[v].ip == ntohl(v4))
+		if (gn_may_have_address(t, v, ntohl(v4)))
 			name = t->nodes[v].name;
 	snprintf(out, ENDPOINT_MAX, is_v4 ? "%s:%u" : "[%s]:%u", name, port);
 	return out;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The DHCP client of a node: runs udhcpc, serves as the hook that reports its leases, and gives the node
- * their address, gateway and name server. */
+ * their address, gateway and name server. A restart with a new address uses the same requests. */
 #include "live/net/services/dhcp.h"
 
 #include <fcntl.h>
@@ -144,10 +144,20 @@ static struct nlmsghdr *address_request(struct gn_nl_batch *b, const struct gn_i
 					const struct gn_lease *l)
 {
 	const struct gn_ip ip = gn_ip_from_u32(l->ip, (uint8_t)l->bits);
-	struct nlmsghdr *m = gn_nl_request(b, "cannot assign the leased address %s", GN_PREFIX(&ip));
+	struct nlmsghdr *m = gn_nl_request(b, "cannot assign the address %s", GN_PREFIX(&ip));
 
 	gn_msg_ip_address(m, i->index, &ip);
 	return m;
+}
+
+static void remove_address(struct gn_nl_batch *b, const struct gn_interface *i, const struct gn_lease *l,
+			   struct gn_err *err)
+{
+	struct nlmsghdr *m = address_request(b, i, l);
+
+	m->nlmsg_type = RTM_DELADDR;
+	m->nlmsg_flags = 0;
+	gn_nl_flush(b, err); /* the user may have removed the address already */
 }
 
 /* The leased address is the route's source, so the kernel deletes the route with the address. */
@@ -180,18 +190,30 @@ int gn_network_lease(const struct gn_network *net, const struct gn_interface *i,
 	if (r < 0)
 		return r;
 	if (before->ip &&
-	    (before->ip != now->ip || before->bits != now->bits || before->gateway != now->gateway)) {
-		struct nlmsghdr *m = address_request(b, i, before);
-
-		m->nlmsg_type = RTM_DELADDR;
-		m->nlmsg_flags = 0;
-		gn_nl_flush(b, err); /* the user may have removed the address already */
-	}
+	    (before->ip != now->ip || before->bits != now->bits || before->gateway != now->gateway))
+		remove_address(b, i, before, err);
 	if (now->ip)
 		address_request(b, i, now);
 	if (now->ip && now->gateway)
 		add_gateway(b, i, now, i->metric ? i->metric : FIRST_METRIC + (uint32_t)(i - first));
 	return gn_nl_flush(b, err);
+}
+
+/* The interface always has an address, so the kernel keeps its routes and neighbor entries. */
+int gn_network_change_address(const struct gn_network *net, const struct gn_interface *i, uint32_t before,
+			      uint32_t now, struct gn_err *err)
+{
+	GN_CLEANUP(close_batch) struct gn_nl_batch *b = NULL;
+	int r = open_batch(net->netns.nodes[i->node], &b, err);
+
+	if (r < 0)
+		return r;
+	gn_msg_promote_secondaries(gn_nl_request(b, "cannot configure %s", i->name), i->index);
+	address_request(b, i, &(struct gn_lease){ .ip = now, .bits = i->ips->bits });
+	if ((r = gn_nl_flush(b, err)) < 0)
+		return r;
+	remove_address(b, i, &(struct gn_lease){ .ip = before, .bits = i->ips->bits }, err);
+	return 0;
 }
 
 int gn_network_nameserver(const struct gn_network *net, uint32_t node, const struct gn_ip *server,

@@ -43,6 +43,10 @@ int gn_udhcpc_hook(const char *event, struct gn_err *err);
 int gn_network_lease(const struct gn_network *net, const struct gn_interface *i,
 		     const struct gn_lease *before, const struct gn_lease *now, struct gn_err *err);
 
+/* Replace @before, the static IPv4 address of the interface @i, with @now, which is in the same subnet. */
+int gn_network_change_address(const struct gn_network *net, const struct gn_interface *i, uint32_t before,
+			      uint32_t now, struct gn_err *err);
+
 /* Set the DNS server for processes that enter @node from now on. A @server of family 0 means none. */
 int gn_network_nameserver(const struct gn_network *net, uint32_t node, const struct gn_ip *server,
 			  struct gn_err *err);

@@ -12,6 +12,7 @@
 #include "live/netlink/nft.h"
 #include "topo/dns.h"
 #include "topo/hosts.h"
+#include "topo/new_addresses.h"
 #include "util/privileges.h"
 #include "util/spawn.h"
 
@@ -198,7 +199,8 @@ static int set_up(struct server *s, const struct gn_network *net, pid_t parent, 
 	s->sockets = gn_alloc(2 * (size_t)t->n_nodes, sizeof(*s->sockets));
 	gn_dns_zone_init(&s->zone, t);
 	for (uint32_t v = 0; !r && v < t->n_nodes; v++) {
-		if (gn_is_end_host(t->nodes[v].kind) && gn_is_local(t, v))
+		if ((t->nets ? gn_is_end_host(t->nodes[v].kind) : !gn_bridges(t->nodes[v].kind)) &&
+		    gn_is_local(t, v))
 			r = listen_in(s, v, net->netns.nodes[v], err);
 		else if (net->netns.nodes[v] >= 0)
 			close(net->netns.nodes[v]);

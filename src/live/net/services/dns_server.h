@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The name server of a topology with `networks:`: one unprivileged process with a UDP and a TCP socket at
+/* The built-in name server (see topo/dns.h): one unprivileged process with a UDP and a TCP socket at
  * 127.0.0.11 in the namespace of each local host. It never sends a query of its own. */
 #pragma once
 

@@ -5,6 +5,7 @@
 #include "live/net/services/dns_server.h"
 #include "live/net/services/ospf.h"
 #include "store/gaps.h"
+#include "topo/new_addresses.h"
 #include "util/spawn.h"
 
 enum {
@@ -28,7 +29,7 @@ struct gn_services {
 	uint32_t n_name_servers, n_clients;
 	struct gn_udhcpc udhcpc;
 	struct gn_descriptor leases;
-	pid_t dns_server; /* for `networks:` */
+	pid_t dns_server; /* see gn_has_embedded_dns() */
 	struct gn_descriptor dns_exit;
 	bool has_unrecorded_exit;
 };
@@ -267,7 +268,7 @@ static int start_dns_server(struct gn_services *s, struct gn_err *err)
 
 static int start_all(struct gn_services *s, struct gn_err *err)
 {
-	int r = s->t->nets ? start_dns_server(s, err) : 0;
+	int r = gn_has_embedded_dns(s->t) ? start_dns_server(s, err) : 0;
 
 	for (uint32_t v = 0; r == 0 && v < s->t->n_nodes; v++) {
 		if (!gn_bridges(s->t->nodes[v].kind) && gn_is_local(s->t, v))
