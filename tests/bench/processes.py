@@ -73,7 +73,7 @@ class Result:
 
 
 def count_valid(results):
-    return sum(r.verdict == "valid" and r.value("SELECT informed = members FROM spread") for r in results)
+    return sum(r.verdict == "valid" and r.value("SELECT informed = nodes FROM spread") for r in results)
 
 
 def microseconds_per_datagram(result):

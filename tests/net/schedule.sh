@@ -225,7 +225,8 @@ taken() {
 }
 within "memory of a process that was started after its limit was set" "$(taken)" 4096 67108864
 mapfile -t family < <(descendants $main)
-same "processes of the nodes" "$(ps -o comm= -p "${family[*]}" | grep -cx 'victim[1-4]')" 4
+same "processes of the nodes with limits" "$(ps -o comm= -p "${family[*]}" | grep -cx 'victim[12]')" 2
+within "processes of the other nodes" "$(ps -o comm= -p "${family[*]}" | grep -cxE 'victim[34]|gossip')" 1 2
 kill -9 $main
 wait $main 2>/dev/null
 for _ in $(seq 100); do [ "$(groups)$(still_run "${family[@]}")" != 0 ] || break; sleep 0.05; done

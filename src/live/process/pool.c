@@ -76,6 +76,13 @@ static uint32_t *count_descriptors(const struct gn_topology *t)
 	return counts;
 }
 
+/* The interval stays well below the lateness that makes a run suspect. In virtual time it would save little.
+ */
+static gn_dur batch_interval(const struct gn_topology *t, const struct gn_environment *environment)
+{
+	return environment->computes_instantly ? 0 : GN_MIN(500 * GN_USEC, t->gossip.period / 100);
+}
+
 /* Divide the members among one process per CPU, or more if their descriptors would exceed three quarters of a
  * process's limit. The rest is for bursts of connections. */
 static void divide_members(struct gn_pool *pool, const struct gn_environment *environment)
@@ -100,7 +107,8 @@ static void divide_members(struct gn_pool *pool, const struct gn_environment *en
 			p = &pool->processes[pool->n_processes++];
 			p->job = (struct gn_shared_process){ .members = m,
 							     .descriptors = limit,
-							     .batches = !environment->computes_instantly };
+							     .batch_interval = batch_interval(pool->topology,
+											      environment) };
 			used = descriptors[*m];
 		}
 		pool->places[*m] = (struct place){ p, p->job.n++ };

@@ -13,13 +13,8 @@
 /* The most turns for timers, and for inputs, in one iteration. Thus neither can starve the other. */
 enum { TURNS = 64 };
 
-/*
- * Waking a process costs as much CPU time as several datagrams do. A loop that had more than one turn per
- * BATCH_INTERVAL during the last LOAD_WINDOW therefore sleeps for that interval instead of until its next
- * input. The recorded arrival of a datagram is the kernel's timestamp, which that wait does not change.
- */
-#define BATCH_INTERVAL (250 * GN_USEC)
-#define LOAD_WINDOW    (20 * GN_MSEC)
+/* The period over which the loop compares its turns with gn_loop_config.batch_interval. */
+#define LOAD_WINDOW (20 * GN_MSEC)
 
 #define SIGNALS UINT64_MAX /* the epoll data of gn_loop_config.signals */
 
@@ -223,7 +218,7 @@ static void measure_load(struct gn_loop *l, gn_time now)
 {
 	if (now < l->window_began + LOAD_WINDOW)
 		return;
-	l->is_loaded = l->config.batches && l->turns * BATCH_INTERVAL > now - l->window_began;
+	l->is_loaded = l->turns * l->config.batch_interval > now - l->window_began;
 	l->window_began = now;
 	l->turns = 0;
 }
@@ -238,10 +233,11 @@ static int await_events(struct gn_loop *l, bool may_sleep, struct epoll_event ev
 	measure_load(l, now);
 	if (!l->is_loaded)
 		return wait_for_events(l, events, next == GN_NEVER ? GN_NEVER : next - now);
+	const struct timespec interval = gn_timespec(l->config.batch_interval);
 	const int n = wait_for_events(l, events, 0);
 
 	if (!n && next > now)
-		nanosleep(&(struct timespec){ .tv_nsec = BATCH_INTERVAL }, NULL);
+		nanosleep(&interval, NULL);
 	return n;
 }
 

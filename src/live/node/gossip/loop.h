@@ -47,7 +47,10 @@ struct gn_loop_config {
 	int signals;			      /* the loop returns when this descriptor is readable */
 	/* Unless NULL, this names the member whose protocol is executing, and is GN_NONE during a wait. */
 	_Atomic uint32_t *current;
-	bool batches; /* under load, inputs may wait briefly, so that one wakeup serves several */
+	/* Waking a process costs as much CPU time as several datagrams do. A loop that has more than one turn
+	 * per this interval therefore sleeps for the interval instead of until its next input. The recorded
+	 * arrival of a datagram is the kernel's timestamp, which that wait does not change. 0: never. */
+	gn_dur batch_interval;
 };
 
 /* Create the event loop for @n members of @t, and allocate all the memory that it needs. A process can

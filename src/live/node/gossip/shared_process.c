@@ -174,7 +174,7 @@ static int set_up(struct process *p, struct gn_err *err)
 	struct gn_gossip_common *c = p->common;
 	struct gn_loop_config config = { .memory = &p->memory,
 					 .current = &job->table->current,
-					 .batches = job->batches };
+					 .batch_interval = job->batch_interval };
 	int r = gn_gossip_set_up(c, job->n, err) ?: restrict_memory(p, err);
 
 	if (r)

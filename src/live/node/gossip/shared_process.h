@@ -42,8 +42,8 @@ struct gn_shared_process {
 	int server;   /* the socket of the socket server */
 	int ready_fd; /* as in struct gn_node_job */
 	pid_t parent;
-	unsigned descriptors; /* the limit on open files */
-	bool batches;	      /* see struct gn_loop_config */
+	unsigned descriptors;  /* the limit on open files */
+	gn_dur batch_interval; /* see struct gn_loop_config */
 };
 
 /* The main function of the process, called right after the fork. It runs until SIGTERM. A failure of the
