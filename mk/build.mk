@@ -44,7 +44,7 @@ all: $(BIN)
 # thus together, shortens the start of a large network.
 NODE_START := $(filter $(patsubst %,$(B)/src/%.o,util/spawn util/privileges live/process/processes \
 	live/process/cgroups live/node/shared live/node/event_table live/node/socket live/node/ipc_socket \
-	live/node/addresses live/node/gossip/process live/node/gossip/loop live/node/gossip/steps \
+	live/node/addresses live/node/gossip/process live/node/gossip/loop live/node/gossip/stepper \
 	live/node/gossip/socket_server proto/core/% proto/push%),$(OBJ))
 
 $(BIN): $(NODE_START) $(LIB)

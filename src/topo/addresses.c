@@ -29,7 +29,7 @@ static uint32_t keep_unique(struct gn_owner *all, uint32_t n)
 struct gn_owner *gn_owners_list(const struct gn_topology *t, uint32_t *ret_n)
 {
 	const struct gn_ethernet *e = t->ethernet;
-	uint32_t room = t->n_nodes + 1 + (gn_new_addresses_of(t) ? e->new_addresses->n : 0), n = 0;
+	uint32_t room = t->n_nodes + 1 + (e && e->new_addresses ? e->new_addresses->n : 0), n = 0;
 
 	for (uint32_t i = 0; e && i < e->n_interfaces; i++)
 		room += e->interfaces[i].n_ips + 1;

@@ -128,7 +128,8 @@ def agree(report, arguments):
                                cwd=directory, check=False)
             compared = subprocess.run([GOSSIPNET, "compare", "separate", "shared"], cwd=directory,
                                       capture_output=True, text=True, check=False)
-        print("".join(f"#       {line}\n" for line in (compared.stdout + compared.stderr).splitlines()), end="")
+        for line in (compared.stdout + compared.stderr).splitlines():
+            print(f"#       {line}")
         report.row(protocol, f"{arguments.seeds} seeds", "no difference",
                    compared.returncode == 0 and "no significant difference" in compared.stdout.lower())
 

@@ -697,7 +697,7 @@ add("alone", "gossip.", SHORT + "gossip: {@}\nschedule: {node: n1, run: 'grep -c
 add("alone", "gossip.", "duration: 2s\nevents: {at: 0s, size: 2k}\ngossip: {@ protocol: flood}\n"
     "schedule: {at: 1s, node: n1, run: 'ss -ti dport = 61946 | grep -Eom1 \"cubic|reno\"'}",
     congestion_control="reno")
-add("alone", "gossip.", SHORT + "nodes: {name: s, kind: switch}, {name: n, count: 2}\ngossip: {@ period: 50ms}\n"
+add("alone", "gossip.", SHORT + "gossip: {@ period: 50ms}\n"
     "sql: SELECT count(*) FROM meta WHERE key = 'gossip_processes'", processes="shared")
 add("alone", "gossip.", SHORT + "gossip: {@ protocol: swim}\n"
     "sql: SELECT count(*) > 0 FROM belief WHERE t_ns > 0", join="n1")

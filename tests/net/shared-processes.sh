@@ -16,16 +16,16 @@ gossip: {period: 100ms, processes: shared}
 events: [{at: 200ms, from: n1}]
 Y
 meta() { sql "$1/run.db" "SELECT value FROM meta WHERE key = '$2'"; }
-children() { ps -o comm= --ppid "$1" | grep -E '^(gossip|n[0-9]+)$' | sort | paste -sd ' '; }
+children() { ps -o comm= --ppid "$1" | sed -nE '/^(gossip|n[0-9]+)$/p' | sort | paste -sd ' '; }
 udp_ports() { gn exec "$1" "$2" -- ss -Hlun | awk '{ print $4 }' | sed 's/.*://' | sort | paste -sd ' '; }
 one_cpu=(taskset -c "$(sed -nE 's/^Cpus_allowed_list:\s*([0-9]+).*/\1/p' /proc/self/status)")
 
 running() {
 	"${one_cpu[@]}" "$GN" run lan.yaml -q -o up --set 'schedule=[{at: 4m, cpu: 50%, node: n5}]' &
 	local pid=$! shared all
-	wait_for_start $pid
-	shared=$(pgrep -P $pid -x gossip)
-	same "one CPU has one shared process, and a node with a limit has its own" "$(children $pid)" "gossip n5"
+	wait_for_start "$pid"
+	shared=$(pgrep -P "$pid" -x gossip)
+	same "one CPU has one shared process, and a node with a limit has its own" "$(children "$pid")" "gossip n5"
 	same "the process has no capability" "$(awk '/^Cap(Prm|Eff|Bnd)/ { print $2 }' "/proc/$shared/status" | uniq)" \
 		0000000000000000
 	check "it is not root" [ "$(ps -o uid= -p "$shared")" -gt 65535 ]
@@ -36,12 +36,12 @@ running() {
 	same "but not those of another node" "$(udp_ports up n4)" "61946 61947"
 	gn fault -q up restart n3
 	check "a restart opens them again" await prints "61946 61947" udp_ports up n3
-	same "in the same process" "$(children $pid)" "gossip n5"
+	same "in the same process" "$(children "$pid")" "gossip n5"
 	has "a manual limit is refused with a remedy" "$(gn fault up cpu 10% n3 2>&1; echo "status $?")" \
 		'shares its process; set gossip.processes to separate'
-	all=$(descendants $pid)
-	kill -9 $pid
-	wait $pid 2>/dev/null
+	all=$(descendants "$pid")
+	kill -9 "$pid"
+	wait "$pid" 2>/dev/null
 	# shellcheck disable=SC2086
 	check "kill -9 leaves no process" await prints "" still_run $all
 }

@@ -20,7 +20,7 @@ struct process {
 	uint32_t n_ended; /* the table's count at the last gn_pool_has_news() */
 };
 
-struct gn_pool {
+struct gn_gossip_pool {
 	struct gn_gossip_common *common;
 	const struct gn_topology *topology;
 	uint32_t *members; /* those that share a process, ascending */
@@ -37,7 +37,7 @@ struct gn_pool {
 
 /* ---- choosing the processes ---- */
 
-static void choose_members(struct gn_pool *pool)
+static void choose_members(struct gn_gossip_pool *pool)
 {
 	const struct gn_topology *t = pool->topology;
 	GN_CLEANUP(gn_free_p) bool *is_limited = gn_alloc(t->n_nodes, sizeof(*is_limited));
@@ -85,7 +85,7 @@ static gn_dur batch_interval(const struct gn_topology *t, const struct gn_enviro
 
 /* Divide the members among one process per CPU, or more if their descriptors would exceed three quarters of a
  * process's limit. The rest is for bursts of connections. */
-static void divide_members(struct gn_pool *pool, const struct gn_environment *environment)
+static void divide_members(struct gn_gossip_pool *pool, const struct gn_environment *environment)
 {
 	GN_CLEANUP(gn_free_p) uint32_t *descriptors = count_descriptors(pool->topology);
 	struct rlimit files = { 0 };
@@ -115,15 +115,15 @@ static void divide_members(struct gn_pool *pool, const struct gn_environment *en
 	}
 }
 
-struct gn_pool *gn_pool_new(struct gn_gossip_common *common, const struct gn_environment *environment)
+struct gn_gossip_pool *gn_pool_new(struct gn_gossip_common *common, const struct gn_environment *environment)
 {
 	const struct gn_topology *t = common->topology;
 
 	if (!t->gossip.shares_processes)
 		return NULL;
-	struct gn_pool *pool = gn_alloc(1, sizeof(*pool));
+	struct gn_gossip_pool *pool = gn_alloc(1, sizeof(*pool));
 
-	*pool = (struct gn_pool){ .common = common, .topology = t, .server_socket = -1 };
+	*pool = (struct gn_gossip_pool){ .common = common, .topology = t, .server_socket = -1 };
 	choose_members(pool);
 	if (!pool->n_members) {
 		gn_pool_free(pool);
@@ -138,7 +138,7 @@ static size_t table_size(const struct process *p)
 	return sizeof(*p->job.table) + p->job.n * sizeof(*p->job.table->slots);
 }
 
-void gn_pool_free(struct gn_pool *pool)
+void gn_pool_free(struct gn_gossip_pool *pool)
 {
 	if (!pool)
 		return;
@@ -155,12 +155,12 @@ void gn_pool_free(struct gn_pool *pool)
 	free(pool);
 }
 
-static const struct place *place_of(const struct gn_pool *pool, uint32_t node)
+static const struct place *place_of(const struct gn_gossip_pool *pool, uint32_t node)
 {
 	return &pool->places[pool->topology->nodes[node].member];
 }
 
-uint32_t gn_pool_size_of(const struct gn_pool *pool, uint32_t node)
+uint32_t gn_pool_size_of(const struct gn_gossip_pool *pool, uint32_t node)
 {
 	const struct process *p =
 		pool && gn_gossips(pool->topology, node) ? place_of(pool, node)->process : NULL;
@@ -168,7 +168,7 @@ uint32_t gn_pool_size_of(const struct gn_pool *pool, uint32_t node)
 	return p ? p->job.n : 0;
 }
 
-pid_t gn_pool_pid_of(const struct gn_pool *pool, uint32_t node)
+pid_t gn_pool_pid_of(const struct gn_gossip_pool *pool, uint32_t node)
 {
 	return place_of(pool, node)->process->pid;
 }
@@ -176,7 +176,7 @@ pid_t gn_pool_pid_of(const struct gn_pool *pool, uint32_t node)
 /* ---- starting ---- */
 
 /* Only this process inherits its table. @ret_client: the socket server's end of their connection. */
-static int spawn_process(struct gn_pool *pool, struct process *p, struct gn_socket_client *ret_client,
+static int spawn_process(struct gn_gossip_pool *pool, struct process *p, struct gn_socket_client *ret_client,
 			 struct gn_err *err)
 {
 	struct gn_shared_process *job = &p->job;
@@ -203,7 +203,8 @@ static int spawn_process(struct gn_pool *pool, struct process *p, struct gn_sock
 	return r ? gn_fail(err, r, "cannot hide the orders of a gossip process: %s", strerror(-r)) : 0;
 }
 
-static int spawn_server(struct gn_pool *pool, const struct gn_socket_client *clients, struct gn_err *err)
+static int spawn_server(struct gn_gossip_pool *pool, const struct gn_socket_client *clients,
+			struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) int *keep = gn_alloc(pool->n_processes + 3, sizeof(*keep));
 
@@ -227,7 +228,7 @@ static int spawn_server(struct gn_pool *pool, const struct gn_socket_client *cli
 	return 0;
 }
 
-int gn_pool_spawn(struct gn_pool *pool, int ready_fd, void (*on_spawn)(void *context, pid_t pid),
+int gn_pool_spawn(struct gn_gossip_pool *pool, int ready_fd, void (*on_spawn)(void *context, pid_t pid),
 		  void *context, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p)
@@ -251,7 +252,7 @@ int gn_pool_spawn(struct gn_pool *pool, int ready_fd, void (*on_spawn)(void *con
 	return r;
 }
 
-int gn_pool_add(struct gn_pool *pool, uint32_t node, int netns)
+int gn_pool_add(struct gn_gossip_pool *pool, uint32_t node, int netns)
 {
 	const uint32_t member = pool->topology->nodes[node].member;
 
@@ -265,7 +266,8 @@ int gn_pool_add(struct gn_pool *pool, uint32_t node, int netns)
 
 /* ---- orders and exits ---- */
 
-void gn_pool_order(struct gn_pool *pool, uint32_t node, uint32_t generation, enum gn_ordered_state state)
+void gn_pool_order(struct gn_gossip_pool *pool, uint32_t node, uint32_t generation,
+		   enum gn_ordered_state state)
 {
 	const struct place *at = place_of(pool, node);
 	struct gn_order_table *table = at->process->job.table;
@@ -278,14 +280,14 @@ void gn_pool_order(struct gn_pool *pool, uint32_t node, uint32_t generation, enu
 		kill(at->process->pid, GN_SIGNAL_ORDERS);
 }
 
-bool gn_pool_has_ended(const struct gn_pool *pool, uint32_t node, uint32_t generation)
+bool gn_pool_has_ended(const struct gn_gossip_pool *pool, uint32_t node, uint32_t generation)
 {
 	const struct place *at = place_of(pool, node);
 
 	return !at->process->pid || at->process->job.table->slots[at->slot].ended > generation;
 }
 
-bool gn_pool_has_news(struct gn_pool *pool)
+bool gn_pool_has_news(struct gn_gossip_pool *pool)
 {
 	bool has_news = false;
 
@@ -299,7 +301,7 @@ bool gn_pool_has_news(struct gn_pool *pool)
 	return has_news;
 }
 
-uint32_t gn_pool_culprit(const struct gn_pool *pool, uint32_t node)
+uint32_t gn_pool_culprit(const struct gn_gossip_pool *pool, uint32_t node)
 {
 	const struct gn_gossip *g = &pool->topology->gossip;
 	const struct process *p = place_of(pool, node)->process;
@@ -309,7 +311,7 @@ uint32_t gn_pool_culprit(const struct gn_pool *pool, uint32_t node)
 										       : p->job.members[0]];
 }
 
-uint32_t gn_pool_record_exit(struct gn_pool *pool, pid_t pid)
+uint32_t gn_pool_record_exit(struct gn_gossip_pool *pool, pid_t pid)
 {
 	if (pid == pool->server)
 		pool->server = 0;
@@ -322,7 +324,7 @@ uint32_t gn_pool_record_exit(struct gn_pool *pool, pid_t pid)
 	return GN_NONE;
 }
 
-void gn_pool_signal(const struct gn_pool *pool, int signal)
+void gn_pool_signal(const struct gn_gossip_pool *pool, int signal)
 {
 	for (uint32_t i = 0; i < pool->n_processes; i++)
 		if (pool->processes[i].pid)

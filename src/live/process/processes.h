@@ -67,8 +67,8 @@ struct gn_nodes {
 	uint32_t ready;
 	uint32_t last_found; /* the node whose process was reaped last */
 	struct gn_fork_server fork_servers[GN_PROCESS_TYPES_MAX];
-	struct gn_pool *pool; /* NULL if no node shares a process */
-	uint32_t next_shared; /* the next node to add to the pool */
+	struct gn_gossip_pool *pool; /* NULL if no node shares a process */
+	uint32_t next_shared;	     /* the next node to add to the pool */
 	/* The search for nodes of the pool that have ended. @status is that of a shared process, or -1. */
 	struct {
 		uint32_t next, left;

@@ -7,7 +7,7 @@
 #include <sys/epoll.h>
 #include <sys/syscall.h>
 
-#include "live/node/gossip/steps.h"
+#include "live/node/gossip/stepper.h"
 #include "util/heap.h"
 
 /* The most turns for timers, and for inputs, in one iteration. Thus neither can starve the other. */
@@ -20,12 +20,12 @@ enum { TURNS = 64 };
 
 struct timer {
 	gn_time at;
-	struct gn_member *member;
+	struct gn_loop_member *member;
 };
 
 struct gn_loop {
 	struct gn_loop_config config;
-	struct gn_steps *steps;
+	struct gn_stepper *stepper;
 	int epoll;
 	bool lacks_pwait2;
 	gn_time window_began;
@@ -33,7 +33,7 @@ struct gn_loop {
 	bool is_loaded;
 	uint32_t n_running;
 	struct timer *timers; /* a heap with an entry for each running member */
-	struct gn_member members[];
+	struct gn_loop_member members[];
 };
 
 GN_DEFINE_HEAP(timers, struct gn_loop *, struct timer, h->timers[i], a->at < b->at,
@@ -48,8 +48,8 @@ int gn_loop_new(const struct gn_topology *t, uint32_t n, struct gn_loop **ret, s
 	l->epoll = -1;
 	l->timers = gn_alloc(n, sizeof(*l->timers));
 	for (uint32_t i = 0; i < n; i++)
-		l->members[i] = (struct gn_member){ .socket = -1, .position = GN_NONE };
-	const int r = gn_steps_new(t, l->members, n, &l->steps, err);
+		l->members[i] = (struct gn_loop_member){ .socket = -1, .position = GN_NONE };
+	const int r = gn_stepper_new(t, l->members, n, &l->stepper, err);
 
 	if (r)
 		return r;
@@ -60,7 +60,7 @@ int gn_loop_new(const struct gn_topology *t, uint32_t n, struct gn_loop **ret, s
 struct gn_loop *gn_loop_free(struct gn_loop *l)
 {
 	if (l) {
-		gn_steps_free(l->steps);
+		gn_stepper_free(l->stepper);
 		gn_close_p(&l->epoll);
 		free(l->timers);
 		free(l);
@@ -68,7 +68,7 @@ struct gn_loop *gn_loop_free(struct gn_loop *l)
 	return NULL;
 }
 
-struct gn_member *gn_loop_members(struct gn_loop *l)
+struct gn_loop_member *gn_loop_members(struct gn_loop *l)
 {
 	return l->members;
 }
@@ -100,7 +100,7 @@ int gn_loop_open(struct gn_loop *l, const struct gn_loop_config *config, struct 
 	struct epoll_event events[TURNS] = { { .events = EPOLLIN, .data.u64 = SIGNALS } };
 
 	l->config = *config;
-	gn_steps_configure(l->steps, config);
+	gn_stepper_configure(l->stepper, config);
 	signal(SIGCONT, on_continue);
 	l->epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (l->epoll < 0 || epoll_ctl(l->epoll, EPOLL_CTL_ADD, config->signals, events) < 0)
@@ -110,14 +110,14 @@ int gn_loop_open(struct gn_loop *l, const struct gn_loop_config *config, struct 
 	return 0;
 }
 
-void gn_loop_warm_up(struct gn_loop *l, struct gn_member *m)
+void gn_loop_warm_up(struct gn_loop *l, struct gn_loop_member *m)
 {
-	gn_steps_warm_up(l->steps, m);
+	gn_stepper_warm_up(l->stepper, m);
 }
 
 void gn_loop_set_start(struct gn_loop *l, gn_time start)
 {
-	gn_steps_set_start(l->steps, start);
+	gn_stepper_set_start(l->stepper, start);
 }
 
 /* ---- the members that get turns ---- */
@@ -131,13 +131,13 @@ static void place(struct gn_loop *l, uint32_t i, struct timer timer)
 		timers_down(l, l->n_running, i, timer);
 }
 
-static void update_timer(struct gn_loop *l, struct gn_member *m)
+static void update_timer(struct gn_loop *l, struct gn_loop_member *m)
 {
-	place(l, m->position, (struct timer){ gn_steps_next_timer(l->steps, m), m });
+	place(l, m->position, (struct timer){ gn_stepper_next_timer(l->stepper, m), m });
 }
 
 /* Add or remove the descriptors of @m. No protocol has both TCP messages and streams. Return: 0 or -errno. */
-static int watch(struct gn_loop *l, const struct gn_member *m, int operation)
+static int watch(struct gn_loop *l, const struct gn_loop_member *m, int operation)
 {
 	const int fds[] = { [GN_FROM_SOCKET] = m->socket,
 			    [GN_FROM_IPC] = m->ipc ? m->ipc->fd : -1,
@@ -156,7 +156,7 @@ static int watch(struct gn_loop *l, const struct gn_member *m, int operation)
 	return r;
 }
 
-void gn_loop_suspend(struct gn_loop *l, struct gn_member *m)
+void gn_loop_suspend(struct gn_loop *l, struct gn_loop_member *m)
 {
 	if (m->position == GN_NONE)
 		return;
@@ -166,7 +166,7 @@ void gn_loop_suspend(struct gn_loop *l, struct gn_member *m)
 	m->position = GN_NONE;
 }
 
-int gn_loop_resume(struct gn_loop *l, struct gn_member *m, struct gn_err *err)
+int gn_loop_resume(struct gn_loop *l, struct gn_loop_member *m, struct gn_err *err)
 {
 	if (m->position != GN_NONE)
 		return 0;
@@ -177,22 +177,22 @@ int gn_loop_resume(struct gn_loop *l, struct gn_member *m, struct gn_err *err)
 	return r ? gn_fail(err, r, "cannot watch the sockets of the node: %s", strerror(-r)) : 0;
 }
 
-int gn_loop_begin(struct gn_loop *l, struct gn_member *m, struct gn_err *err)
+int gn_loop_begin(struct gn_loop *l, struct gn_loop_member *m, struct gn_err *err)
 {
-	return gn_steps_begin(l->steps, m, err) ?: gn_loop_resume(l, m, err);
+	return gn_stepper_begin(l->stepper, m, err) ?: gn_loop_resume(l, m, err);
 }
 
-int gn_loop_end(struct gn_loop *l, struct gn_member *m, bool is_killed, struct gn_err *err)
+int gn_loop_end(struct gn_loop *l, struct gn_loop_member *m, bool is_killed, struct gn_err *err)
 {
 	gn_loop_suspend(l, m);
-	return gn_steps_end(l->steps, m, is_killed, err);
+	return gn_stepper_end(l->stepper, m, is_killed, err);
 }
 
 /* ---- running ---- */
 
 /* A member that has a new order takes no further step, as if its process had received a signal. */
-static int take_turn(struct gn_loop *l, struct gn_member *m, enum gn_input_source source,
-		     struct gn_member **ret_failed, struct gn_err *err)
+static int take_turn(struct gn_loop *l, struct gn_loop_member *m, enum gn_input_source source,
+		     struct gn_loop_member **ret_failed, struct gn_err *err)
 {
 	if (m->order && atomic_load_explicit(m->order, memory_order_relaxed) != m->obeyed) {
 		m->obeyed = GN_NONE;
@@ -200,7 +200,7 @@ static int take_turn(struct gn_loop *l, struct gn_member *m, enum gn_input_sourc
 	}
 	if (m->position == GN_NONE)
 		return 0;
-	const int r = gn_steps_take_turn(l->steps, m, source, err);
+	const int r = gn_stepper_take_turn(l->stepper, m, source, err);
 
 	l->turns++;
 	update_timer(l, m);
@@ -241,7 +241,7 @@ static int await_events(struct gn_loop *l, bool may_sleep, struct epoll_event ev
 	return n;
 }
 
-int gn_loop_iterate(struct gn_loop *l, bool may_sleep, struct gn_member **ret_failed, struct gn_err *err)
+int gn_loop_iterate(struct gn_loop *l, bool may_sleep, struct gn_loop_member **ret_failed, struct gn_err *err)
 {
 	struct epoll_event events[TURNS];
 	const gn_time now = gn_now();
@@ -256,7 +256,7 @@ int gn_loop_iterate(struct gn_loop *l, bool may_sleep, struct gn_member **ret_fa
 
 	if (n < 0)
 		return errno == EINTR ? 0 : gn_fail(err, -errno, "cannot wait for gossip datagrams: %m");
-	if (gn_steps_await_start(l->steps)) /* the timers that are due at the start come first */
+	if (gn_stepper_await_start(l->stepper)) /* the timers that are due at the start come first */
 		return 0;
 	bool is_signaled = false;
 
@@ -273,7 +273,7 @@ int gn_loop_iterate(struct gn_loop *l, bool may_sleep, struct gn_member **ret_fa
 
 int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err)
 {
-	struct gn_member *failed;
+	struct gn_loop_member *failed;
 
 	gn_loop_set_start(l, start);
 	int r = gn_loop_begin(l, l->members, err);

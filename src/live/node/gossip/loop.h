@@ -15,7 +15,7 @@
 
 struct gn_loop;
 
-struct gn_member {
+struct gn_loop_member {
 	/* The owner sets these. It opens the sockets before gn_loop_begin(), and closes them after
 	 * gn_loop_end(), which closes the streams. */
 	uint32_t index, generation; /* among the gossip members; the number of restarts */
@@ -64,27 +64,27 @@ static inline void gn_loop_free_p(struct gn_loop **l)
 }
 
 /* Return the array of the members. */
-struct gn_member *gn_loop_members(struct gn_loop *l);
+struct gn_loop_member *gn_loop_members(struct gn_loop *l);
 
 /* Call this once, in the process that runs the loop and before it drops its privileges. */
 int gn_loop_open(struct gn_loop *l, const struct gn_loop_config *config, struct gn_err *err);
 
 /* Prepare the first start of @m, whose index and slice are set, so that its first steps are on time. */
-void gn_loop_warm_up(struct gn_loop *l, struct gn_member *m);
+void gn_loop_warm_up(struct gn_loop *l, struct gn_loop_member *m);
 
 /* Set time zero (CLOCK_MONOTONIC), which may be in the future, before the first member begins. */
 void gn_loop_set_start(struct gn_loop *l, gn_time start);
 
 /* Start the protocol of @m with an empty state. Return: 0, or -Exxx if the member has failed. */
-int gn_loop_begin(struct gn_loop *l, struct gn_member *m, struct gn_err *err);
+int gn_loop_begin(struct gn_loop *l, struct gn_loop_member *m, struct gn_err *err);
 
 /* Stop and resume the turns of @m, whose sockets keep receiving. Repeating a call has no effect. */
-void gn_loop_suspend(struct gn_loop *l, struct gn_member *m);
-int gn_loop_resume(struct gn_loop *l, struct gn_member *m, struct gn_err *err);
+void gn_loop_suspend(struct gn_loop *l, struct gn_loop_member *m);
+int gn_loop_resume(struct gn_loop *l, struct gn_loop_member *m, struct gn_err *err);
 
 /* End the protocol of @m. Unless @is_killed, it leaves the cluster if the main process has ordered that.
  * Return: 0, or -Exxx if the member has failed in that last step. */
-int gn_loop_end(struct gn_loop *l, struct gn_member *m, bool is_killed, struct gn_err *err);
+int gn_loop_end(struct gn_loop *l, struct gn_loop_member *m, bool is_killed, struct gn_err *err);
 
 /**
  * gn_loop_iterate() - handle a batch of due timers, then wait for inputs, and handle a batch of them.
@@ -93,7 +93,8 @@ int gn_loop_end(struct gn_loop *l, struct gn_member *m, bool is_killed, struct g
  *
  * Return: 1 if gn_loop_config.signals is readable; otherwise 0 or -Exxx.
  */
-int gn_loop_iterate(struct gn_loop *l, bool may_sleep, struct gn_member **ret_failed, struct gn_err *err);
+int gn_loop_iterate(struct gn_loop *l, bool may_sleep, struct gn_loop_member **ret_failed,
+		    struct gn_err *err);
 
 /* Run the only member from its beginning to its end, which comes when gn_loop_config.signals is readable. */
 int gn_loop_run(struct gn_loop *l, gn_time start, struct gn_err *err);

@@ -85,7 +85,7 @@ int gn_gossip_open_loop(struct gn_gossip_common *c, struct gn_loop_config *confi
 
 /* ---- the sockets of a member ---- */
 
-static int open_datagram_socket(const struct gn_member *m, int *ret, struct gn_err *err)
+static int open_datagram_socket(const struct gn_loop_member *m, int *ret, struct gn_err *err)
 {
 	*ret = gn_member_socket(m->index, SOCK_DGRAM);
 	if (*ret < 0)
@@ -95,7 +95,7 @@ static int open_datagram_socket(const struct gn_member *m, int *ret, struct gn_e
 	return 0;
 }
 
-int gn_member_open(const struct gn_gossip_common *c, struct gn_member *m, struct gn_err *err)
+int gn_member_open(const struct gn_gossip_common *c, struct gn_loop_member *m, struct gn_err *err)
 {
 	const struct gn_topology *t = c->topology;
 
@@ -111,7 +111,7 @@ int gn_member_open(const struct gn_gossip_common *c, struct gn_member *m, struct
 	return r;
 }
 
-int gn_member_bind(const struct gn_topology *t, struct gn_member *m, struct gn_err *err)
+int gn_member_bind(const struct gn_topology *t, struct gn_loop_member *m, struct gn_err *err)
 {
 	const struct sockaddr_in here = gn_socket_address(gn_address_of(t, m->index), t->gossip.port);
 	char text[INET_ADDRSTRLEN];
@@ -126,7 +126,7 @@ int gn_member_bind(const struct gn_topology *t, struct gn_member *m, struct gn_e
 	return r ? r : gn_ipc_bind(m->ipc, t, t->gossip.members[m->index], err);
 }
 
-void gn_member_close(struct gn_member *m)
+void gn_member_close(struct gn_loop_member *m)
 {
 	if (m->streams)
 		gn_streams_close(gn_steal_ptr(&m->streams), false);
@@ -164,7 +164,7 @@ static void sleep_while(const _Atomic uint32_t *futex, uint32_t value)
 
 /* A futex cannot be polled together with the signalfd, so SIGTERM exits directly here, which is safe before
  * the protocol has started. */
-gn_time gn_gossip_await_go(const struct gn_control *control, const struct gn_member *members, uint32_t n)
+gn_time gn_gossip_await_go(const struct gn_control *control, const struct gn_loop_member *members, uint32_t n)
 {
 	const _Atomic uint32_t *restarts = &members->slice->orders.generation;
 	uint32_t go, generation;
@@ -193,7 +193,7 @@ void gn_gossip_store_failure(struct gn_slice *slice, const struct gn_err *err)
 /* ---- a process with one node ---- */
 
 /* Make the node reachable. */
-static int bind_node(const struct gn_node_job *job, struct gn_member *m, struct gn_err *err)
+static int bind_node(const struct gn_node_job *job, struct gn_loop_member *m, struct gn_err *err)
 {
 	prctl(PR_SET_NAME, job->topology->nodes[job->node].name, 0, 0, 0);
 	return gn_member_bind(job->topology, m, err);
@@ -213,7 +213,7 @@ static unsigned descriptor_limit(const struct gn_gossip_common *c)
 static int enter_node(struct gn_gossip_common *c, const struct gn_node_job *job,
 		      const struct gn_node_mapping *own, struct gn_err *err)
 {
-	struct gn_member *m = gn_loop_members(c->loop);
+	struct gn_loop_member *m = gn_loop_members(c->loop);
 	GN_CLEANUP(gn_close_p) int netns = job->netns;
 
 	m->index = job->topology->nodes[job->node].member;
@@ -242,7 +242,7 @@ static int run_node(struct gn_gossip_common *c, const struct gn_node_job *job,
 		r = enter_node(c, job, own, err);
 	if (r)
 		return r;
-	struct gn_member *m = gn_loop_members(c->loop);
+	struct gn_loop_member *m = gn_loop_members(c->loop);
 
 	r = gn_privileges_drop(m->index, descriptor_limit(c), job->parent_pid, err)
 		    ?: gn_gossip_notify_ready(ready, err);

@@ -50,15 +50,16 @@ int gn_gossip_set_up(struct gn_gossip_common *c, uint32_t n_members, struct gn_e
 int gn_gossip_open_loop(struct gn_gossip_common *c, struct gn_loop_config *config, struct gn_err *err);
 
 /* Create the sockets of @m; bind them, which makes the node reachable; close them, also after a failure. */
-int gn_member_open(const struct gn_gossip_common *c, struct gn_member *m, struct gn_err *err);
-int gn_member_bind(const struct gn_topology *t, struct gn_member *m, struct gn_err *err);
-void gn_member_close(struct gn_member *m);
+int gn_member_open(const struct gn_gossip_common *c, struct gn_loop_member *m, struct gn_err *err);
+int gn_member_bind(const struct gn_topology *t, struct gn_loop_member *m, struct gn_err *err);
+void gn_member_close(struct gn_loop_member *m);
 
 /* Report one ready node on @fd, unless that is -1. */
 int gn_gossip_notify_ready(int fd, struct gn_err *err);
 
 /* Wait until the run has a start time, and return that time. A process that was forked in advance for a
  * restart also waits for that restart. */
-gn_time gn_gossip_await_go(const struct gn_control *control, const struct gn_member *members, uint32_t n);
+gn_time gn_gossip_await_go(const struct gn_control *control, const struct gn_loop_member *members,
+			   uint32_t n);
 
 void gn_gossip_store_failure(struct gn_slice *slice, const struct gn_err *err);

@@ -20,7 +20,7 @@ struct process {
 	struct gn_gossip_common *common;
 	const struct gn_shared_process *job;
 	struct gn_loop *loop;
-	struct gn_member *members;
+	struct gn_loop_member *members;
 	uint8_t *phases; /* enum phase, by slot */
 	struct gn_node_mapping memory;
 	int signals;
@@ -34,7 +34,7 @@ struct process {
 static void close_node(struct process *p, uint32_t slot, uint32_t ended, bool is_killed)
 {
 	struct gn_order_table *table = p->job->table;
-	struct gn_member *m = &p->members[slot];
+	struct gn_loop_member *m = &p->members[slot];
 	struct gn_err err;
 
 	if (p->phases[slot] == BEGUN && gn_loop_end(p->loop, m, is_killed, &err) < 0)
@@ -55,7 +55,7 @@ static void fail_node(struct process *p, uint32_t slot, const struct gn_err *err
 /* Bring the node in @slot to at least @phase. Return: 0 or -Exxx. */
 static int advance(struct process *p, uint32_t slot, enum phase phase, struct gn_err *err)
 {
-	struct gn_member *m = &p->members[slot];
+	struct gn_loop_member *m = &p->members[slot];
 	int r = 0;
 
 	while (!r && p->phases[slot] < phase) {
@@ -71,7 +71,7 @@ static int advance(struct process *p, uint32_t slot, enum phase phase, struct gn
 static void obey(struct process *p, uint32_t slot, uint32_t order)
 {
 	const uint32_t generation = order / GN_ORDER_STATES, state = order % GN_ORDER_STATES;
-	struct gn_member *m = &p->members[slot];
+	struct gn_loop_member *m = &p->members[slot];
 	struct gn_err err;
 	int r = 0;
 
@@ -126,7 +126,7 @@ static bool read_signal(const struct process *p)
 
 static int run(struct process *p, struct gn_err *err)
 {
-	struct gn_member *failed;
+	struct gn_loop_member *failed;
 
 	gn_loop_set_start(p->loop, gn_gossip_await_go(p->memory.control, p->members, p->job->n));
 	for (gn_time deadline = GN_NEVER;; deadline = gn_now() + ORDER_BUDGET) {
@@ -201,7 +201,7 @@ static int open_nodes(struct process *p, struct gn_err *err)
 	int r = 0;
 
 	for (uint32_t slot = 0; !r && slot < job->n; slot++) {
-		struct gn_member *m = &p->members[slot];
+		struct gn_loop_member *m = &p->members[slot];
 
 		m->index = job->members[slot];
 		m->slice = gn_shared_slice(&p->common->shared, m->index);

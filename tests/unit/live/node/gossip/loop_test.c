@@ -75,7 +75,7 @@ static void set_up_life(struct fixture *p, const struct gn_topology *t, gn_dur s
 
 	if (gn_loop_new(t, 1, &p->loop, &err) || gn_loop_open(p->loop, &config, &err))
 		fail_msg("%s", err.text);
-	struct gn_member *m = gn_loop_members(p->loop);
+	struct gn_loop_member *m = gn_loop_members(p->loop);
 
 	m->slice = p->own.slice;
 	m->socket = p->socket;
