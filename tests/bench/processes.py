@@ -34,6 +34,19 @@ def used_memory():
     return (int(fields["MemTotal:"]) - int(fields["MemAvailable:"])) / 2**20
 
 
+AT_REST = used_memory()
+
+
+def await_cleanup():
+    """The kernel can take a minute to free the namespaces of a large run."""
+    deadline = time.monotonic() + 180
+    while used_memory() > AT_REST + 0.25:
+        if time.monotonic() > deadline:
+            raise Failed("the memory of the previous run was not freed")
+        time.sleep(0.5)
+    settle()
+
+
 class Result:
     """A finished run. `samples` has the time, the machine's CPU seconds and its GiB of memory in use."""
 
@@ -43,7 +56,7 @@ class Result:
                 Path(directory, "t.yaml").write_text(json.dumps(topology))
             command = [GOSSIPNET, "run", "t.yaml" if isinstance(topology, dict) else topology, "--no-report",
                        "-o", "out", *(f"--set={s}" for s in (f"gossip.processes={processes}", *settings))]
-            settle()
+            await_cleanup()
             self.sample(command, Path(directory))
             self.db = sqlite3.connect(":memory:")
             sqlite3.connect(f"{directory}/out/run.db").backup(self.db)
@@ -56,7 +69,6 @@ class Result:
         self.samples, self.running = [], []
         log = directory / "log"
         with open(log, "w") as output:
-            self.memory = -used_memory()
             run = subprocess.Popen(command, cwd=directory, stdout=output, stderr=output)
             while run.poll() is None:
                 self.samples.append((time.monotonic(), machine_cpu(), used_memory()))
@@ -66,7 +78,7 @@ class Result:
                 time.sleep(0.5)
         if run.returncode not in (0, 3):
             raise Failed(log.read_text().splitlines()[-1])
-        self.memory += max(memory for _, _, memory in self.samples)
+        self.memory = max(memory for _, _, memory in self.samples) - AT_REST
 
     def value(self, query):
         return self.db.execute(query).fetchone()[0]

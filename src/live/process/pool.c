@@ -17,7 +17,7 @@
 struct process {
 	struct gn_shared_process job;
 	pid_t pid;	  /* 0 if it is not running */
-	uint32_t n_ended; /* the table's count at the last gn_pool_has_news() */
+	uint32_t n_ended; /* the table's count at the last gn_gossip_pool_has_news() */
 };
 
 struct gn_gossip_pool {
@@ -115,7 +115,8 @@ static void divide_members(struct gn_gossip_pool *pool, const struct gn_environm
 	}
 }
 
-struct gn_gossip_pool *gn_pool_new(struct gn_gossip_common *common, const struct gn_environment *environment)
+struct gn_gossip_pool *gn_gossip_pool_new(struct gn_gossip_common *common,
+					  const struct gn_environment *environment)
 {
 	const struct gn_topology *t = common->topology;
 
@@ -126,7 +127,7 @@ struct gn_gossip_pool *gn_pool_new(struct gn_gossip_common *common, const struct
 	*pool = (struct gn_gossip_pool){ .common = common, .topology = t, .server_socket = -1 };
 	choose_members(pool);
 	if (!pool->n_members) {
-		gn_pool_free(pool);
+		gn_gossip_pool_free(pool);
 		return NULL;
 	}
 	divide_members(pool, environment);
@@ -138,7 +139,7 @@ static size_t table_size(const struct process *p)
 	return sizeof(*p->job.table) + p->job.n * sizeof(*p->job.table->slots);
 }
 
-void gn_pool_free(struct gn_gossip_pool *pool)
+void gn_gossip_pool_free(struct gn_gossip_pool *pool)
 {
 	if (!pool)
 		return;
@@ -160,7 +161,7 @@ static const struct place *place_of(const struct gn_gossip_pool *pool, uint32_t 
 	return &pool->places[pool->topology->nodes[node].member];
 }
 
-uint32_t gn_pool_size_of(const struct gn_gossip_pool *pool, uint32_t node)
+uint32_t gn_gossip_pool_size_of(const struct gn_gossip_pool *pool, uint32_t node)
 {
 	const struct process *p =
 		pool && gn_gossips(pool->topology, node) ? place_of(pool, node)->process : NULL;
@@ -168,7 +169,7 @@ uint32_t gn_pool_size_of(const struct gn_gossip_pool *pool, uint32_t node)
 	return p ? p->job.n : 0;
 }
 
-pid_t gn_pool_pid_of(const struct gn_gossip_pool *pool, uint32_t node)
+pid_t gn_gossip_pool_pid_of(const struct gn_gossip_pool *pool, uint32_t node)
 {
 	return place_of(pool, node)->process->pid;
 }
@@ -228,8 +229,8 @@ static int spawn_server(struct gn_gossip_pool *pool, const struct gn_socket_clie
 	return 0;
 }
 
-int gn_pool_spawn(struct gn_gossip_pool *pool, int ready_fd, void (*on_spawn)(void *context, pid_t pid),
-		  void *context, struct gn_err *err)
+int gn_gossip_pool_spawn(struct gn_gossip_pool *pool, int ready_fd,
+			 void (*on_spawn)(void *context, pid_t pid), void *context, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p)
 	struct gn_socket_client *clients = gn_alloc(pool->n_processes, sizeof(*clients));
@@ -252,13 +253,13 @@ int gn_pool_spawn(struct gn_gossip_pool *pool, int ready_fd, void (*on_spawn)(vo
 	return r;
 }
 
-int gn_pool_add(struct gn_gossip_pool *pool, uint32_t node, int netns)
+int gn_gossip_pool_add(struct gn_gossip_pool *pool, uint32_t node, int netns)
 {
 	const uint32_t member = pool->topology->nodes[node].member;
 
 	if (!gn_send_with_fd(pool->server_socket, &member, sizeof(member), netns))
 		return -errno;
-	gn_pool_order(pool, node, 0, GN_ORDER_RUNNING);
+	gn_gossip_pool_order(pool, node, 0, GN_ORDER_RUNNING);
 	if (member == pool->members[pool->n_members - 1])
 		close(gn_steal_fd(&pool->server_socket));
 	return 0;
@@ -266,8 +267,8 @@ int gn_pool_add(struct gn_gossip_pool *pool, uint32_t node, int netns)
 
 /* ---- orders and exits ---- */
 
-void gn_pool_order(struct gn_gossip_pool *pool, uint32_t node, uint32_t generation,
-		   enum gn_ordered_state state)
+void gn_gossip_pool_order(struct gn_gossip_pool *pool, uint32_t node, uint32_t generation,
+			  enum gn_ordered_state state)
 {
 	const struct place *at = place_of(pool, node);
 	struct gn_order_table *table = at->process->job.table;
@@ -280,14 +281,14 @@ void gn_pool_order(struct gn_gossip_pool *pool, uint32_t node, uint32_t generati
 		kill(at->process->pid, GN_SIGNAL_ORDERS);
 }
 
-bool gn_pool_has_ended(const struct gn_gossip_pool *pool, uint32_t node, uint32_t generation)
+bool gn_gossip_pool_has_ended(const struct gn_gossip_pool *pool, uint32_t node, uint32_t generation)
 {
 	const struct place *at = place_of(pool, node);
 
 	return !at->process->pid || at->process->job.table->slots[at->slot].ended > generation;
 }
 
-bool gn_pool_has_news(struct gn_gossip_pool *pool)
+bool gn_gossip_pool_has_news(struct gn_gossip_pool *pool)
 {
 	bool has_news = false;
 
@@ -301,7 +302,7 @@ bool gn_pool_has_news(struct gn_gossip_pool *pool)
 	return has_news;
 }
 
-uint32_t gn_pool_culprit(const struct gn_gossip_pool *pool, uint32_t node)
+uint32_t gn_gossip_pool_culprit(const struct gn_gossip_pool *pool, uint32_t node)
 {
 	const struct gn_gossip *g = &pool->topology->gossip;
 	const struct process *p = place_of(pool, node)->process;
@@ -311,7 +312,7 @@ uint32_t gn_pool_culprit(const struct gn_gossip_pool *pool, uint32_t node)
 										       : p->job.members[0]];
 }
 
-uint32_t gn_pool_record_exit(struct gn_gossip_pool *pool, pid_t pid)
+uint32_t gn_gossip_pool_record_exit(struct gn_gossip_pool *pool, pid_t pid)
 {
 	if (pid == pool->server)
 		pool->server = 0;
@@ -324,7 +325,7 @@ uint32_t gn_pool_record_exit(struct gn_gossip_pool *pool, pid_t pid)
 	return GN_NONE;
 }
 
-void gn_pool_signal(const struct gn_gossip_pool *pool, int signal)
+void gn_gossip_pool_signal(const struct gn_gossip_pool *pool, int signal)
 {
 	for (uint32_t i = 0; i < pool->n_processes; i++)
 		if (pool->processes[i].pid)

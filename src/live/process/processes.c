@@ -118,7 +118,7 @@ static void send_signal(const struct gn_nodes *n, struct gn_node_process *p, uin
 	if (p->is_shared) {
 		p->type->signal(p->common, node, 0, signal);
 		p->signaled = gn_now();
-		gn_pool_order(n->pool, node, p->generation, state_after(p, signal));
+		gn_gossip_pool_order(n->pool, node, p->generation, state_after(p, signal));
 		return;
 	}
 	if (n->before_signal && p->type->own_pids)
@@ -237,7 +237,7 @@ static bool has_finished(const struct gn_nodes *n, uint32_t node, const struct g
 {
 	if (!p->is_shared)
 		return waitpid(p->pid, NULL, WNOHANG) == p->pid;
-	return gn_pool_has_ended(n->pool, node, p->generation) ||
+	return gn_gossip_pool_has_ended(n->pool, node, p->generation) ||
 	       (!p->paused && gn_now() > p->signaled + ORDER_TIMEOUT);
 }
 
@@ -271,7 +271,7 @@ int gn_nodes_prepare(struct gn_nodes *n, uint32_t node, const struct gn_network 
 	if (!p->type || p->pid || p->standby || !p->type->begin)
 		return 0;
 	if (p->is_shared) {
-		gn_pool_order(n->pool, node, p->generation + 1, GN_ORDER_STANDBY);
+		gn_gossip_pool_order(n->pool, node, p->generation + 1, GN_ORDER_STANDBY);
 		return 0;
 	}
 	pid_t pid = fork_process(n, node, p, true, net, err);
@@ -290,14 +290,14 @@ static int restart(struct gn_nodes *n, uint32_t node, struct gn_node_process *p,
 	p->restarted = born;
 	if (p->type->begin)
 		p->type->begin(p->common, node, p->generation, born);
-	p->is_shared = p->is_shared && gn_pool_pid_of(n->pool, node);
-	const pid_t pid = p->is_shared ? gn_pool_pid_of(n->pool, node)
+	p->is_shared = p->is_shared && gn_gossip_pool_pid_of(n->pool, node);
+	const pid_t pid = p->is_shared ? gn_gossip_pool_pid_of(n->pool, node)
 				       : p->standby ?: fork_process(n, node, p, false, net, err);
 
 	if (pid < 0)
 		return pid;
 	if (p->is_shared)
-		gn_pool_order(n->pool, node, p->generation, GN_ORDER_RUNNING);
+		gn_gossip_pool_order(n->pool, node, p->generation, GN_ORDER_RUNNING);
 	n->alive++;
 	n->standbys -= p->standby != 0;
 	n->absent -= p->absent;
@@ -408,7 +408,7 @@ int gn_fork_servers_open(struct gn_nodes *n, struct gn_err *err)
 		return gn_fail(err, -errno, "cannot create a pipe: %m");
 	n->ready_fd = ready[0];
 	if (n->pool)
-		r = gn_pool_spawn(n->pool, ready[1], join_group, n, err);
+		r = gn_gossip_pool_spawn(n->pool, ready[1], join_group, n, err);
 	for (size_t type = 0; r == 0 && process_types[type]; type++) {
 		find_next(n, type, 0);
 		if (n->fork_servers[type].next < n->topology->n_nodes)
@@ -478,6 +478,17 @@ static void fork_servers_close(struct gn_nodes *n)
 	}
 }
 
+static int cannot_add(const struct gn_nodes *n, uint32_t node, int code, struct gn_err *err)
+{
+	const struct gn_node_process *p = &n->processes[node];
+	char why[512];
+
+	p->type->get_error(p->common, gn_gossip_pool_culprit(n->pool, node), why, sizeof(why));
+	gn_make_printable(why);
+	return gn_fail(err, code, "node %s: its shared gossip process cannot start it: %s",
+		       n->topology->nodes[node].name, *why ? why : strerror(-code));
+}
+
 static int add_to_pool(struct gn_nodes *n, const struct gn_network *net, uint32_t end, struct gn_err *err)
 {
 	for (; n->pool && n->next_shared < end; n->next_shared++) {
@@ -485,15 +496,13 @@ static int add_to_pool(struct gn_nodes *n, const struct gn_network *net, uint32_
 
 		if (!n->processes[node].is_shared)
 			continue;
-		const pid_t pid = gn_pool_pid_of(n->pool, node);
-		const int r = pid ? gn_pool_add(n->pool, node, gn_network_netns(net, node)) : -ECHILD;
+		const pid_t pid = gn_gossip_pool_pid_of(n->pool, node);
+		const int r = pid ? gn_gossip_pool_add(n->pool, node, gn_network_netns(net, node)) : -ECHILD;
 
 		if (r == -EAGAIN)
 			break;
 		if (r < 0)
-			return gn_fail(err, r, "node %s: cannot pass it to a shared gossip process: %s",
-				       n->topology->nodes[node].name,
-				       pid ? strerror(-r) : "that process has died");
+			return cannot_add(n, node, r, err);
 		n->processes[node].pid = pid;
 		n->alive++;
 	}
@@ -562,7 +571,7 @@ static void add_process(struct gn_nodes *n, uint32_t node, const struct gn_proce
 		.common = common,
 		.member = type->own_pids == g->by_programs ? n->topology->nodes[node].member : GN_NONE,
 		.absent = starts_later(n, node),
-		.is_shared = gn_pool_size_of(n->pool, node),
+		.is_shared = gn_gossip_pool_size_of(n->pool, node),
 		.mounts = -1,
 	};
 	n->total += !p->absent && p == first;
@@ -582,7 +591,7 @@ static int assign(struct gn_nodes *n, const char *dir, const struct gn_environme
 
 		r = type->open(&setting, &n->common[i], err);
 		if (r == 0 && type == &gn_gossip_process)
-			n->pool = gn_pool_new(n->common[i], environment);
+			n->pool = gn_gossip_pool_new(n->common[i], environment);
 		for (uint32_t node = 0; r == 0 && node < n->topology->n_nodes; node++)
 			if (type->runs_in(n->topology, node) &&
 			    (gn_is_local(n->topology, node) || gn_is_coordinator(n->topology)))
@@ -699,10 +708,10 @@ static bool record_exit(struct gn_nodes *n, uint32_t node, struct gn_node_proces
 static void describe_shared_death(struct gn_nodes *n, uint32_t node, struct gn_err *err)
 {
 	const struct gn_node_process *p = &n->processes[node];
-	const uint32_t others = gn_pool_size_of(n->pool, node) - 1;
+	const uint32_t others = gn_gossip_pool_size_of(n->pool, node) - 1;
 	struct gn_err why;
 
-	if (gn_pool_pid_of(n->pool, node)) { /* only this node has failed */
+	if (gn_gossip_pool_pid_of(n->pool, node)) { /* only this node has failed */
 		describe_death(n, node, p, 0, err);
 	} else if (n->search.status < 0) {
 		*err->text = '\0';
@@ -717,7 +726,7 @@ static void describe_shared_death(struct gn_nodes *n, uint32_t node, struct gn_e
 /* Continue the search for nodes of the pool that have ended. Return: as gn_nodes_reap(). */
 static int reap_shared(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *err)
 {
-	if (n->pool && gn_pool_has_news(n->pool))
+	if (n->pool && gn_gossip_pool_has_news(n->pool))
 		n->search.left = n->topology->n_nodes;
 	while (n->search.left) {
 		const uint32_t node = n->search.next;
@@ -725,7 +734,7 @@ static int reap_shared(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *
 
 		n->search.next = (node + 1) % n->topology->n_nodes;
 		n->search.left--;
-		if (!p->is_shared || !p->pid || !gn_pool_has_ended(n->pool, node, p->generation) ||
+		if (!p->is_shared || !p->pid || !gn_gossip_pool_has_ended(n->pool, node, p->generation) ||
 		    count_exit(n, p))
 			continue;
 		if (err)
@@ -739,11 +748,11 @@ static int reap_shared(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *
 /* Return whether @pid was a shared process. The search then begins with the node that is to blame. */
 static bool is_shared_process(struct gn_nodes *n, pid_t pid, int status)
 {
-	const uint32_t node = n->pool ? gn_pool_record_exit(n->pool, pid) : GN_NONE;
+	const uint32_t node = n->pool ? gn_gossip_pool_record_exit(n->pool, pid) : GN_NONE;
 
 	if (node != GN_NONE)
-		n->search =
-			(typeof(n->search)){ gn_pool_culprit(n->pool, node), n->topology->n_nodes, status };
+		n->search = (typeof(n->search)){ gn_gossip_pool_culprit(n->pool, node), n->topology->n_nodes,
+						 status };
 	return node != GN_NONE;
 }
 
@@ -816,7 +825,7 @@ bool gn_nodes_wait_idle(struct gn_nodes *n, gn_dur pause, const struct gn_cancel
 static void signal_all(const struct gn_nodes *n, int signal)
 {
 	if (n->pool)
-		gn_pool_signal(n->pool, signal);
+		gn_gossip_pool_signal(n->pool, signal);
 	for (uint32_t node = 0; node < n->topology->n_nodes; node++) {
 		for (const struct gn_node_process *p = &n->processes[node]; p; p = p->beside) {
 			if (p->pid && !p->is_shared) {
@@ -834,7 +843,7 @@ static uint32_t first_alive(const struct gn_nodes *n)
 	for (uint32_t node = 0; node < n->topology->n_nodes; node++)
 		for (const struct gn_node_process *p = &n->processes[node]; p; p = p->beside)
 			if (p->pid)
-				return p->is_shared ? gn_pool_culprit(n->pool, node) : node;
+				return p->is_shared ? gn_gossip_pool_culprit(n->pool, node) : node;
 	return GN_NONE;
 }
 
@@ -892,7 +901,7 @@ uint32_t gn_nodes_stop(struct gn_nodes *n, const struct gn_cancel_check *cancel)
 void gn_nodes_done(struct gn_nodes *n)
 {
 	gn_nodes_stop(n, NULL);
-	gn_pool_free(n->pool);
+	gn_gossip_pool_free(n->pool);
 	for (size_t i = 0; process_types[i]; i++)
 		process_types[i]->close(n->common[i]);
 	for (uint32_t i = 0; n->processes && i < n->topology->n_nodes + n->pairs; i++)

@@ -159,7 +159,7 @@ static void set_start(struct gn_feature *f)
 
 	/* A node keeps its part of a shared process while it is down. */
 	for (uint32_t node = 0; node < u->t->n_nodes; node++) {
-		u->pids[node].sharers = gn_pool_size_of(u->nodes->pool, node);
+		u->pids[node].sharers = gn_gossip_pool_size_of(u->nodes->pool, node);
 		u->pids[node].shared = u->pids[node].sharers ? u->nodes->processes[node].pid : 0;
 	}
 	publish_pids(u);
