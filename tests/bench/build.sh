@@ -4,7 +4,8 @@
 # pairs, and the table shows medians in seconds.
 #   tests/bench/build.sh                  all sizes, on the host and (shaped) in the guest: 20 minutes
 #   tests/bench/build.sh host|uml N...    only this kernel and these sizes
-# PAIRS sets the number of pairs (default: 7). GN selects another gossipnet binary.
+# PAIRS sets the number of pairs (default: 7). PROCESSES=shared sets gossip.processes. GN selects another
+# gossipnet binary.
 . "$(dirname "$0")/../lib.sh"
 need_root
 cd "$work" || exit 1
@@ -12,11 +13,11 @@ export LC_ALL=C
 floor=$top/build/plain/tests/bench/floor
 phases=(namespaces links settings filters processes ready stop cleaning gone)
 
-cat >lan.yaml <<'Y'
+cat >lan.yaml <<Y
 duration: 1s
 nodes: [{name: n, count: 2}, {name: lan, kind: switch}]
 links: [{between: [n, lan]}]
-gossip: {period: 1s}
+gossip: {period: 1s, processes: ${PROCESSES:-separate}}
 events: [{at: 0s, from: n1}]
 Y
 
