@@ -32,8 +32,8 @@ static void open_pair(struct pair *p)
 
 	topology.gossip.port = (uint16_t)(20000 + getpid() % 20000);
 	*p = (struct pair){ .b.has_program = true };
-	assert_int_equal(gn_ipc_open(&p->a, &err), 0);
-	assert_int_equal(gn_ipc_open(&p->b, &err), 0);
+	p->a.fd = gn_socket_open();
+	p->b.fd = gn_socket_open();
 	assert_int_equal(gn_ipc_bind(&p->a, &topology, 0, &err), 0);
 	assert_int_equal(gn_ipc_bind(&p->b, &topology, 1, &err), 0);
 }
