@@ -96,11 +96,11 @@ const struct gn_protocol gossipnet_protocol = {
 	.abi = GN_PROTOCOL_ABI, .name = "faulty", .help = "fails in n7", .sizes = sizes, .step = step
 };
 C
-# fails NAME STATEMENT: run the plugin in one shared process, and print the messages and the exit status.
+# fails NAME STATEMENT [OPTION...]: run the plugin in one shared process, and print the messages and the exit status.
 fails() {
 	cc -shared -fPIC -I"$top/include" "-DFAILURE=$2" -o "$1.so" faulty.c
 	"${one_cpu[@]}" "$GN" run lan.yaml --trust -q -o "$1" --set duration=3s --set 'events=[]' \
-		--set "gossip.protocol=./$1.so" 2>&1
+		--set "gossip.protocol=./$1.so" "${@:3}" 2>&1
 	echo "status $?"
 }
 timers() { sql "$1/run.db" "SELECT value FROM node_stat JOIN node ON node = id WHERE key = 'timers' AND name = '$2'"; }
@@ -120,6 +120,9 @@ crash() {
 	has "a crash is blamed on its node" "${said/killed by/ended by}" \
 		'node n7: its process was ended by signal .*also served 11 other nodes'
 	same "and on no other" "$(grep -c 'node n' <<<"$said") $(tail -n 1 <<<"$said")" "1 status 1"
+	# A member that leaves gets an early timer, which is its third if it leaves within the third period.
+	said=$(fails leaving '__builtin_trap()' --set gossip.period=1s --set 'schedule=[{at: 2500ms, leave: n7}]')
+	has "so is a crash in the last step of a node that leaves" "${said/killed by/ended by}" 'node n7: its process'
 }
 in_background crash
 
@@ -128,6 +131,9 @@ has "an endless loop is blamed on its node" "$(fails spin 'for (;;) nanosleep(&(
 fails slow 'nanosleep(&(struct timespec){ 2 }, NULL)' >/dev/null
 same "a long step, which stalls the other nodes, is blamed on its node" \
 	"$(sql slow/run.db "SELECT verdict, detail FROM fidelity WHERE what = 'stalled'")" "invalid|n7"
+
+"$tools/gossipnet_shared" run lan.yaml -q -o both --set gossip.processes=separate --set duration=300ms
+same "the program for the tests of BOTH_WAYS shares processes" "$(meta both gossip_processes)" shared
 
 overloaded=(run lan.yaml -q --set nodes.n.count=100 --set gossip.period=10us --set duration=300ms)
 gn "${overloaded[@]}" -o separate --set gossip.processes=separate 2>/dev/null

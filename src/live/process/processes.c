@@ -734,8 +734,13 @@ static int reap_shared(struct gn_nodes *n, uint32_t *ret_member, struct gn_err *
 
 		n->search.next = (node + 1) % n->topology->n_nodes;
 		n->search.left--;
-		if (!p->is_shared || !p->pid || !gn_gossip_pool_has_ended(n->pool, node, p->generation) ||
-		    count_exit(n, p))
+		if (!p->is_shared || !p->pid || !gn_gossip_pool_has_ended(n->pool, node, p->generation))
+			continue;
+		/* A node can end its whole process even in the last step before it leaves. */
+		const bool is_culprit = n->search.status >= 0 && !gn_gossip_pool_pid_of(n->pool, node);
+
+		p->ending &= !is_culprit;
+		if (count_exit(n, p))
 			continue;
 		if (err)
 			describe_shared_death(n, node, err);
