@@ -249,7 +249,7 @@ static const struct {
 	  "t.yaml:2:36: unknown key \"dlay\" (did you mean \"delay\"?)\n" },
 	{ "unknown key in gossip", LAN "gossip: {fan: 3}\n",
 	  "t.yaml:3:10: unknown key \"fan\"; gossip accepts on, protocol, fanout, period, clock, forget, "
-	  "port, congestion_control, spare_events, join, overlay, memory, degree, probability, edges, rewire, exponent, "
+	  "port, congestion_control, processes, spare_events, join, overlay, memory, degree, probability, edges, rewire, exponent, "
 	  "rows, file; protocol push-pull accepts no parameters\n" },
 	{ "unknown key in an event", LAN "events: [{form: n1}]\n",
 	  "t.yaml:3:11: unknown key \"form\" (did you mean \"from\"?)\n" },
@@ -554,7 +554,7 @@ static const struct {
 	  "t.yaml:3:31: protocol power-law has no parameter \"betta\" (did you mean \"beta\"?)\n" },
 	{ "nothing like it", LAN "gossip: {protocol: tree, colour: red}\n",
 	  "t.yaml:3:26: unknown key \"colour\"; gossip accepts on, protocol, fanout, period, clock, "
-	  "forget, port, congestion_control, spare_events, join, overlay, memory, degree, probability, edges, rewire, "
+	  "forget, port, congestion_control, processes, spare_events, join, overlay, memory, degree, probability, edges, rewire, "
 	  "exponent, rows, file; protocol tree accepts cap, repair, shift, slope\n" },
 	{ "neither a switch nor a map", LAN "capture: n1\n",
 	  "t.yaml:3:10: capture must be true, false or a map (key: value), not \"n1\"\n" },
