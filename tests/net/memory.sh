@@ -21,8 +21,9 @@ valgrind --quiet --error-exitcode=99 --leak-check=full --show-leak-kinds=definit
 completed "under valgrind" $?
 same "under valgrind: processes watched (parent, 9 nodes, probes)" \
 	"$([ "$(find "$work" -name 'valgrind.*' | wc -l)" -ge 10 ] && echo enough)" enough
-# Ignore valgrind's notices that it does not support some bpf(2) commands or fsopen(2) (system call 430).
+# Ignore valgrind's notices that it does not support some bpf(2) commands, fsopen(2) or epoll_pwait2(2)
+# (system calls 430 and 441).
 same "under valgrind: findings" "$(cat "$work"/valgrind.* |
-	sed '/WARNING: unhandled eBPF command/d; /WARNING: unhandled .* syscall: 430$/,+4d' | head -40)" ''
+	sed '/WARNING: unhandled eBPF command/d; /WARNING: unhandled .* syscall: \(430\|441\)$/,+4d' | head -40)" ''
 same "under valgrind: all events reach all nodes" "$(sql valgrind/run.db 'SELECT count(*) FROM spread WHERE informed = 9')" 20
 finish
