@@ -48,8 +48,8 @@ for pid in $(pids); do
 	same "node $member: no supplementary groups" "$(awk '/^Groups:/ { print NF - 1 }' "/proc/$pid/status")" 0
 	same "node $member: process name" "$(cat "/proc/$pid/comm")" "pair$((member + 1))"
 	same "node $member: working directory is /" "$(readlink "/proc/$pid/cwd")" /
-	# Expect descriptors 0 to 2, the gossip socket, the socket for programs, and the signalfd.
-	same "node $member: open descriptors" "$(find "/proc/$pid/fd" -type l | wc -l)" 6
+	# Expect descriptors 0 to 2, the gossip socket, the socket for programs, the signalfd and the epoll instance.
+	same "node $member: open descriptors" "$(find "/proc/$pid/fd" -type l | wc -l)" 7
 	same "node $member: standard streams are not inherited" \
 		"$(for fd in 0 1 $stderr; do readlink "/proc/$pid/fd/$fd"; done | sort -u)" /dev/null
 	same "node $member: limits on core dumps, processes and descriptors" \
