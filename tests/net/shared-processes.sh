@@ -96,7 +96,8 @@ const struct gn_protocol gossipnet_protocol = {
 	.abi = GN_PROTOCOL_ABI, .name = "faulty", .help = "fails in n7", .sizes = sizes, .step = step
 };
 C
-# fails NAME STATEMENT [OPTION...]: run the plugin in one shared process, and print the messages and the exit status.
+# fails NAME STATEMENT [OPTION...]: run the plugin in one shared process, and print the messages and the
+# exit status.
 fails() {
 	cc -shared -fPIC -I"$top/include" "-DFAILURE=$2" -o "$1.so" faulty.c
 	"${one_cpu[@]}" "$GN" run lan.yaml --trust -q -o "$1" --set duration=3s --set 'events=[]' \
