@@ -9,6 +9,7 @@
 
 #include "hunt/trial.h"
 #include "sim/simulated_run.h"
+#include "store/directory.h"
 #include "topo/load/inputs.h"
 #include "util/spawn.h"
 
@@ -201,6 +202,19 @@ static int run_in_child(struct simulated_trial *j, const char *keep)
 	return j->status;
 }
 
+/* The worker creates the directory, because its child may outlive it for a moment when the worker is killed.
+ * A directory that the child created then would appear after gn_trial_remove_files(). */
+static int keep_result(struct simulated_trial *j)
+{
+	const char *dir = j->trial->keep;
+	bool created;
+	const int r = gn_mkdir_output(dir, &created, &j->why) ?: run_in_child(j, dir);
+
+	if (r)
+		rmdir(dir); /* only if the child has written nothing */
+	return r;
+}
+
 int gn_trial_simulate(const struct gn_subject *s, const struct gn_trial *trial, struct gn_trial_outcome *ret,
 		      struct gn_err *err)
 {
@@ -220,7 +234,7 @@ int gn_trial_simulate(const struct gn_subject *s, const struct gn_trial *trial, 
 	 * has limits only if the first one failed. */
 	if (trial->keep && (!r || r == -EPROTO)) {
 		j = (struct simulated_trial){ .s = s, .trial = trial, .is_limited = r };
-		r = run_in_child(&j, trial->keep);
+		r = keep_result(&j);
 	}
 	return r && r != -EPROTO ? gn_fail(err, r, "%s", j.why.text) : 0;
 }

@@ -86,14 +86,17 @@ static bool is_empty(const char *path)
 	return n == 2; /* . and .. */
 }
 
+/* An existing directory gets no mkdir(). A killed process completes its last system call, which could
+ * otherwise bring back a directory that has just been removed. */
 int gn_mkdir_output(const char *output, bool *ret_made, struct gn_err *err)
 {
 	struct stat st;
+	const bool exists = !lstat(output, &st);
 
-	*ret_made = mkdir(output, 0777) == 0;
+	*ret_made = !exists && mkdir(output, 0777) == 0;
 	if (*ret_made)
 		return 0;
-	if (errno != EEXIST)
+	if (!exists && errno != EEXIST)
 		return gn_fail(err, -errno, "-o %s: cannot create the directory: %m", output);
 	if (stat(output, &st) < 0 || !S_ISDIR(st.st_mode))
 		return gn_fail(err, -EINVAL, "-o %s: not a directory", output);
