@@ -23,11 +23,13 @@ Y
 cat >ready.yaml <<'Y'
 nodes:
   - {name: fine, command: echo up; exec sleep 999, ready: {output: up}}
-  - {name: hung, command: mkdir /tmp/ran && echo up; exec sleep 999, ready: {output: up}}
+  - {name: hung, command: mkdir /tmp/ran && echo up; exec sleep 999, ready: {output: up, timeout: 3s}}
+  - {name: slow, command: mkdir /tmp/ran || sleep 2; echo up; exec sleep 999, ready: {output: up}}
   - {name: late, command: mkdir /tmp/ran || sleep 3; echo up; touch /tmp/up; exec sleep 999,
      ready: {output: up, timeout: 2s}}
   - {name: sick, command: exec sleep 999, healthcheck: {command: test ! -e /tmp/sick, interval: 100ms, retries: 1}}
-  - {name: rare, command: exec sleep 999, healthcheck: {command: test ! -e /tmp/sick, start_period: 1h}}
+  - {name: rare, command: exec sleep 999, healthcheck: {command: test ! -e /tmp/sick, start_period: 1h},
+     ready: {timeout: 3s}}
 network: {}
 until: done
 checks: [{eventually: ready}]
@@ -39,9 +41,11 @@ readiness() {
 readiness recovered "{node: late, run: rm /tmp/up}, {restart: [fine, late]}, {kill: hung},
 	{node: late, run: test -e /tmp/up, within: 1m}"
 readiness hung '{restart: hung}'
+readiness slow '{restart: slow}'
 readiness sick '{node: sick, run: touch /tmp/sick}'
 readiness rare '{node: rare, run: touch /tmp/sick}, {restart: rare}'
 wait
+same "the run waits for a program that is still starting" "$(reason slow 1)" passed
 same "a program is ready again, even after its time limit" "$(reason recovered 1)" passed
 same "a program hangs after its restart" "$(reason hung 1)" "the program of hung is not ready"
 same "a program has become unhealthy" "$(reason sick 1)" "the program of sick is not ready"

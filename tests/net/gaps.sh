@@ -80,12 +80,10 @@ try synced-truncation passed "$big; sync /var/lib/big\"" "$loss"
 deletion='node: n1, run: "truncate -s 65M /var/lib/big; sync; rm /var/lib/big"'
 try large-deletion 'unjudged unsaved change' "$deletion" 'power-off: n1, lose: metadata'
 try deletion-that-stays-anyway passed "$deletion" "$loss"
-# A restart completes at once, so without the sleep the run could end before the program is ready again.
-wipe=('restart: n1, wipe: true' 'sleep: 1s')
-try wipe-beside-backup passed 'node: n1, run: echo a >own/backup' "${wipe[@]}"
-try wipe-beside-data 'unjudged unwiped file' 'node: n1, run: mkdir own/n1; echo a >own/n1/a' "${wipe[@]}"
-try wipe-beside-old-data passed "${wipe[@]}"
-try overtaken-wipe 'unjudged missed fault' 'at: 0s, kill: n1, wipe: true, for: 1s' 'at: 100ms, restart: n1' 'sleep: 2s'
+try wipe-beside-backup passed 'node: n1, run: echo a >own/backup' 'restart: n1, wipe: true'
+try wipe-beside-data 'unjudged unwiped file' 'node: n1, run: mkdir own/n1; echo a >own/n1/a' 'restart: n1, wipe: true'
+try wipe-beside-old-data passed 'restart: n1, wipe: true'
+try overtaken-wipe 'unjudged missed fault' 'at: 0s, kill: n1, wipe: true, for: 1s' 'at: 100ms, restart: n1'
 try memory-in-use 'unjudged uncounted memory' 'memory: 64k, node: n1'
 try memory-to-spare passed 'memory: 64m, node: n1'
 try alarm 'unjudged periodic timer' 'clock: 0s, drift: 100%, node: n1' 'node: n1, run: perl -e "alarm 9"'

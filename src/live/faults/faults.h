@@ -130,6 +130,9 @@ const struct gn_active_faults *gn_live_faults_in_force(const struct gn_live_faul
 /* Return the evidence for the check `eventually: ready`, as if the run ended now. */
 struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c, bool with_ports);
 
+/* Return whether a program is neither ready nor unhealthy, within its ready.timeout after the last fault. */
+bool gn_live_faults_await_readiness(const struct gn_live_faults *c);
+
 /* Return the current shaping settings (delay, loss, rate and so on) of one direction of a link. @direction
  * is 2 * the link's index + the sending end (0 or 1). */
 const struct gn_shape *gn_live_faults_shape(const struct gn_live_faults *c, uint32_t direction);

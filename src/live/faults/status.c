@@ -47,13 +47,17 @@ static enum gn_node_status status_of(const struct gn_live_faults *c, uint32_t no
 									  : GN_STATUS_UNREADY;
 }
 
+static bool is_unhealthy(const struct gn_live_faults *c, uint32_t node)
+{
+	return (unsigned)GN_MAX(gn_faults_progress(c, node), 0) & GN_MISSED(GN_HEALTHY);
+}
+
 /* Return whether the health check of @node, if it has one, has had the time to notice a recovery. */
 static bool has_current_health(const struct gn_live_faults *c, uint32_t node)
 {
 	const struct gn_topology *t = c->o.topology;
 	const struct gn_health h = gn_health_of(t->nodes[node].program, gn_awaited_in(t, node));
-	const bool is_unhealthy = (unsigned)GN_MAX(gn_faults_progress(c, node), 0) & GN_MISSED(GN_HEALTHY);
-	const gn_dur delay = h.has_extra_probes && !is_unhealthy ? 0 : 2 * h.check.interval;
+	const gn_dur delay = h.has_extra_probes && !is_unhealthy(c, node) ? 0 : 2 * h.check.interval;
 
 	return !h.check.command || elapsed(c) >= (int64_t)(c->last_action + h.check.start_period + delay);
 }
@@ -105,6 +109,18 @@ struct gn_evidence gn_live_faults_readiness(const struct gn_live_faults *c, bool
 		gn_examine_readiness(&p, &e);
 	}
 	return e;
+}
+
+bool gn_live_faults_await_readiness(const struct gn_live_faults *c)
+{
+	for (uint32_t v = 0; v < c->o.topology->n_nodes; v++) {
+		const struct gn_program *program = c->o.topology->nodes[v].program;
+
+		if (program && status_of(c, v) == GN_STATUS_UNREADY && !is_unhealthy(c, v) &&
+		    elapsed(c) < (int64_t)(c->last_action + program->ready.timeout))
+			return true;
+	}
+	return false;
 }
 
 static int inspect(struct gn_live_faults *c, const char *text, struct gn_acted *ret,

@@ -47,6 +47,12 @@ static bool has_running_programs(const struct emulation *e)
 	return false;
 }
 
+/* A run that chooses its own end must not blame a program for having had no time to become ready. */
+static bool has_starting_programs(const struct emulation *e)
+{
+	return gn_checks_eventually(e->t, GN_EVENTUALLY_READY) && gn_live_faults_await_readiness(e->faults);
+}
+
 gn_dur gn_emulation_longest_link(const struct emulation *e)
 {
 	gn_dur longest = gn_live_faults_longest_path(e->faults);
@@ -68,7 +74,8 @@ static bool is_done(struct emulation *e)
 	struct gn_err ignored;
 
 	if (!gn_live_commands_are_done(e->commands) || has_running_programs(e) ||
-	    gn_faults_await_crash(e->faults) || gn_dependencies_are_pending(e->dependencies))
+	    gn_faults_await_crash(e->faults) || gn_dependencies_are_pending(e->dependencies) ||
+	    has_starting_programs(e))
 		return false;
 	if (!e->schedule_done)
 		e->schedule_done = gn_now();
@@ -132,7 +139,7 @@ bool gn_emulation_is_over(struct emulation *e)
 	else if (e->asked_to_end || poll_control(e))
 		*ret = GN_ENDED_DONE;
 	else if (e->t->until_informed && gn_collector_all_informed(&e->collector) &&
-		 !has_pending_programs(e) &&
+		 !has_pending_programs(e) && !has_starting_programs(e) &&
 		 (!gn_all_commands(e->t) || gn_live_commands_are_done(e->commands)))
 		*ret = GN_ENDED_INFORMED;
 	else if (e->t->until_done && is_done(e))
