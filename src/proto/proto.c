@@ -32,6 +32,12 @@ const struct gn_protocol *gn_protocol_find(const char *name)
 	return NULL;
 }
 
+/* A plugin cannot have this name. */
+bool gn_dials_all_peers(const struct gn_protocol *p)
+{
+	return !strcmp(p->name, gn_gossipsub.name);
+}
+
 bool gn_calls_are_plain(const struct gn_protocol *p, const struct gn_cluster *c, size_t payload,
 			struct gn_plain_calls *ret)
 {

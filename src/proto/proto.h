@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The registry of the built-in gossip protocols, which looks up a protocol and the capabilities that the
- * plugin interface does not describe: calls of a fixed size, and piggybacking. Protocols perform no I/O, so
- * live runs and the simulator execute the same object code, and comparing their results validates both. */
+ * plugin interface does not describe: dialing, calls of a fixed size, and piggybacking. Protocols perform no
+ * I/O, so live runs and the simulator execute the same object code, and comparing them validates both. */
 #pragma once
 
 #include "gossipnet/protocol.h"
@@ -11,6 +11,9 @@ const struct gn_protocol *gn_protocol_find(const char *name);
 
 /* Return the @i-th built-in protocol, or NULL after the last. */
 const struct gn_protocol *gn_protocol_at(size_t i);
+
+/* Return whether a member of @p dials all its peers at the start, and again after a failure. */
+bool gn_dials_all_peers(const struct gn_protocol *p);
 
 /* The state of a member before a round. One that has stopped still knows the event, but does not send it. */
 enum gn_plain_state { GN_UNINFORMED, GN_SPREADING, GN_STOPPED, GN_PLAIN_STATES };

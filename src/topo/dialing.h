@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "proto/proto.h"
 #include "topo/ethernet.h"
 
 /* Return whether the key `drop` keeps all TCP connections from the gossip port of @member. */
@@ -20,14 +21,9 @@ static inline bool gn_is_outbound_only(const struct gn_topology *t, uint32_t mem
 	return false;
 }
 
-/* The protocol must itself dial all its peers at the start, and again after a failure. */
-static inline bool gn_serves_outbound_only(const struct gn_topology *t)
-{
-	return !strcmp(t->gossip.protocol->name, "gossipsub");
-}
-
 /* Return whether the stream from the member @from to @to uses the connection that @to has dialed. */
 static inline bool gn_is_return_stream(const struct gn_topology *t, uint32_t from, uint32_t to)
 {
-	return gn_is_outbound_only(t, to) && !gn_is_outbound_only(t, from) && gn_serves_outbound_only(t);
+	return gn_is_outbound_only(t, to) && !gn_is_outbound_only(t, from) &&
+	       gn_dials_all_peers(t->gossip.protocol);
 }

@@ -110,7 +110,7 @@ static uint32_t find_stranded(const struct gn_topology *t)
 	const struct gn_gossip *g = &t->gossip;
 	GN_CLEANUP(gn_free_p) bool *can_dial = gn_alloc(g->n_members, sizeof(*can_dial));
 
-	for (uint32_t m = 0; gn_serves_outbound_only(t) && m < g->n_members; m++) {
+	for (uint32_t m = 0; gn_dials_all_peers(t->gossip.protocol) && m < g->n_members; m++) {
 		if (!g->first_peer && !gn_is_outbound_only(t, m))
 			return GN_NONE;
 		for (uint32_t i = g->first_peer ? g->first_peer[m] : 0;
@@ -139,7 +139,7 @@ int gn_planning_outbound_only(struct gn_planning *p)
 	gn_yaml_warn(
 		p->reader, entries[gn_group_of(t, node) - t->groups].drop.at->key_loc,
 		"no stream can reach %s, because it drops TCP port %u%s", t->nodes[node].name, t->gossip.port,
-		gn_serves_outbound_only(t)
+		gn_dials_all_peers(t->gossip.protocol)
 			? " and has no peer that accepts connections; open the port, or give it such a peer"
 			: "; open the port, or use the protocol gossipsub, which also sends over accepted connections");
 	return 0;
