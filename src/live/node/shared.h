@@ -134,8 +134,8 @@ gn_dur gn_lateness_upper(unsigned bucket);
  * last bucket, which is unbounded), or -1 if the histogram is empty. */
 int64_t gn_lateness_quantile(const uint64_t buckets[GN_LATENESS_BUCKETS], unsigned percent);
 
-/* Statistics of one node. Only the node writes them, except that the parent resets some at a restart. They
- * use relaxed atomics, so they can be read at any time. */
+/* Statistics of one node. Only the node writes them, except that the parent resets some at a restart, and
+ * records a stall that a fault cuts short. They use relaxed atomics, so they can be read at any time. */
 struct gn_counters {
 	_Atomic uint64_t datagrams_sent, datagrams_received, bytes_sent, bytes_received; /* payload only */
 	_Atomic uint64_t tcp_sent, tcp_received; /* those of the datagrams that are messages over TCP */
@@ -149,6 +149,7 @@ struct gn_counters {
 	_Atomic uint64_t timers;       /* timer expirations passed to the protocol */
 	_Atomic uint64_t lateness_max; /* ns */
 	_Atomic uint64_t stalled;      /* longest wait of a due timer or a received datagram, ns */
+	_Atomic uint64_t due;	       /* when the node's next timer is due, or its current turn began */
 	_Atomic uint64_t phase;	       /* time from the start to the first timer, ns */
 	_Atomic uint64_t informed;     /* events known since the last restart */
 	_Atomic uint64_t ignored;      /* datagrams dropped by the `drop_next` fault */
@@ -196,6 +197,7 @@ struct gn_orders {
 	/* Number of restarts so far, and a futex: a process forked in advance for a restart waits until
 	 * this reaches its own number. */
 	_Atomic uint32_t generation;
+	bool is_interrupted; /* a fault has paused or stopped the node */
 };
 
 struct gn_slice {

@@ -133,7 +133,10 @@ static void place(struct gn_loop *l, uint32_t i, struct timer timer)
 
 static void update_timer(struct gn_loop *l, struct gn_loop_member *m)
 {
-	place(l, m->position, (struct timer){ gn_stepper_next_timer(l->stepper, m), m });
+	const gn_time at = gn_stepper_next_timer(l->stepper, m);
+
+	atomic_store_explicit(&m->slice->counters.due, at, memory_order_relaxed);
+	place(l, m->position, (struct timer){ at, m });
 }
 
 /* Add or remove the descriptors of @m. No protocol has both TCP messages and streams. Return: 0 or -errno. */

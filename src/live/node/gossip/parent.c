@@ -76,16 +76,33 @@ static void begin(void *common, uint32_t node, uint32_t generation, gn_time born
 
 	/* The parent resets these fields, because the new process may be paused before it first runs. */
 	atomic_store_explicit(&slice->counters.informed, 0, memory_order_relaxed);
+	atomic_store_explicit(&slice->counters.due, gn_now(), memory_order_relaxed);
+	o->is_interrupted = false;
 	atomic_store_explicit(&o->leave, 0, memory_order_relaxed);
 	atomic_store_explicit(&o->drop_next, 0, memory_order_relaxed);
 	atomic_store_explicit(&o->restarted_at, born, memory_order_relaxed);
 	wake_on(&o->generation, generation);
 }
 
+/* A node measures a stall when it ends. One that lasts until a pause or a kill would go unnoticed. */
+static void count_stall(const struct gn_gossip_common *c, struct gn_slice *slice)
+{
+	const struct gn_control *control = gn_shared_control(&c->shared);
+	const gn_time start = control->start, due = slice->counters.due, resumed = slice->orders.resumed;
+	const gn_time since = GN_MAX(GN_MAX(start, due), resumed), now = gn_now();
+
+	if (start && !control->ended && now > since && now - since > slice->counters.stalled)
+		slice->counters.stalled = now - since;
+}
+
 static void send_signal(void *common, uint32_t node, pid_t pid, int signal)
 {
-	struct gn_orders *o = &slice_of(common, node)->orders;
+	const struct gn_gossip_common *c = common;
+	struct gn_orders *o = &slice_of(c, node)->orders;
 
+	if (!o->is_interrupted && gn_is_local(c->topology, node))
+		count_stall(c, slice_of(c, node));
+	o->is_interrupted = signal != SIGCONT;
 	if (signal == SIGTERM)
 		atomic_store_explicit(&o->leave, 1, memory_order_relaxed);
 	if (signal == SIGCONT)

@@ -844,6 +844,8 @@ int gn_stepper_take_turn(struct gn_stepper *s, struct gn_loop_member *m, enum gn
 	const gn_time began = s->now = gn_now();
 
 	begin_turn(s, m, err);
+	if (began < atomic_load_explicit(&s->counters->due, memory_order_relaxed))
+		atomic_store_explicit(&s->counters->due, began, memory_order_relaxed);
 	handle_inputs(s, source);
 	read_clock(s);
 	if (s->now > began + LONG_TURN)
