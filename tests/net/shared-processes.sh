@@ -128,14 +128,29 @@ crash() {
 in_background crash
 
 has "an endless loop is blamed on its node" "$(fails spin 'for (;;) nanosleep(&(struct timespec){ 1 }, NULL)')" \
-	'node n7: its process did not respond'
+	'node n7: its process did not respond.*with the other nodes'
+same "and all nodes of its process are lost" \
+	"$(sql spin/run.db "SELECT CAST(value AS int) FROM fidelity WHERE what = 'nodes_lost'")" 12
 fails slow 'nanosleep(&(struct timespec){ 2 }, NULL)' >/dev/null
 same "a long step, which stalls the other nodes, is blamed on its node" \
 	"$(sql slow/run.db "SELECT verdict, detail FROM fidelity WHERE what = 'stalled'")" "invalid|n7"
 
+# interrupted PROCESSES FAULT: the fault hits all nodes while n7 is in a long step.
+interrupted() {
+	fails "$1-$2" 'nanosleep(&(struct timespec){ 1, 500000000 }, NULL)' --set "gossip.processes=$1" \
+		--set "schedule=[{at: 1500ms, $2: n, for: 600ms}]" >/dev/null
+	same "a stall counts although a $2 ends it: $1" \
+		"$(sql "$1-$2/run.db" "SELECT verdict, value > 1e9, detail FROM fidelity WHERE what = 'stalled'")" "invalid|1|n7"
+}
+for processes in shared separate; do
+	in_background interrupted "$processes" pause
+	in_background interrupted "$processes" kill
+done
+
 "$tools/gossipnet_shared" run lan.yaml -q -o both --set gossip.processes=separate --set duration=300ms
 same "the program for the tests of BOTH_WAYS shares processes" "$(meta both gossip_processes)" shared
 
+collect_background # the overload would stall those runs
 overloaded=(run lan.yaml -q --set nodes.n.count=100 --set gossip.period=10us --set duration=300ms)
 gn "${overloaded[@]}" -o separate --set gossip.processes=separate 2>/dev/null
 has "an overloaded run names the key" "$(meta separate verdict_reason)" 'so set gossip.processes to shared'

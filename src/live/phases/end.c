@@ -14,6 +14,7 @@
 #include "live/node/program/process.h"
 #include "live/node/shm.h"
 #include "live/phases/emulation.h"
+#include "live/process/pool.h"
 #include "util/printable.h"
 
 /* ---- the keys `duration` and `until` ---- */
@@ -212,9 +213,12 @@ static void report_frozen(struct emulation *e, uint32_t node)
 
 	if (node == GN_NONE)
 		return;
-	gn_fail(&why, 0, "node %s: its process did not respond at the end of the run and was killed",
-		e->t->nodes[node].name);
-	gn_emulation_count_lost(e, node);
+	const uint32_t served = gn_gossip_pool_size_of(e->nodes.pool, node);
+
+	gn_fail(&why, 0, "node %s: its process did not respond at the end of the run and was killed%s",
+		e->t->nodes[node].name, served > 1 ? ", with the other nodes that it served" : "");
+	for (uint32_t i = 0; i < GN_MAX(served, 1u); i++)
+		gn_emulation_count_lost(e, node);
 	gn_emulation_fail(e, e->t->nodes[node].program ? GN_FAILURE_SUPPORT : GN_FAILURE_CRASH, why.text);
 }
 
