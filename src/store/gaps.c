@@ -70,6 +70,8 @@ static const struct kind {
 		"if your programs need it or broadcast, run `modprobe -a bridge vxlan`" },
 	[GN_GAP_UNRESTORED_ROUTES] = { "unrestored routes", "did not get its routes back with its interface",
 		"see the run's log for the cause", .causes = GN_SCOPE_PROGRESS },
+	[GN_GAP_FULL_NAT] = { "full NAT", "dropped packets, because it ran out of ports or memory",
+		"shorten its \"timeout\", or use fewer UDP flows", .causes = GN_SCOPE_PROGRESS },
 	[GN_GAP_REPLACED_FAULT] = { .name = "replaced fault", "was cut short by a later one",
 		"if that is not intended, let it end first" },
 	[GN_GAP_UNRECORDED_TRAFFIC] = { .name = "unrecorded traffic", "is incomplete, so every fault counts as related" },

@@ -11,6 +11,7 @@ import os
 import select
 import shutil
 import socket
+import sqlite3
 import subprocess
 import sys
 import time
@@ -45,6 +46,8 @@ HOMES = {f"{side}{k}": {"masquerade": {"mapping": m, "filtering": f} if m else T
 HOMES["brief"] = {"masquerade": {"timeout": f"{TIMEOUT}s"}}
 HOMES["straight"] = {"masquerade": {"filtering": EI, "hairpin": False}}
 HOMES["shared"] = {"masquerade": {}, "forward": {"port": 20000, "to": "10.0.22.2:7000"}}
+HOMES["busy"] = {"masquerade": {"mapping": EI, "filtering": APD, "timeout": "5m"}}
+HOMES["full"] = {"masquerade": {"mapping": APD, "timeout": "5m"}}
 PUBLIC = {name: f"198.18.{k}.2" for k, name in enumerate(HOMES)}
 DONORS = [*HOMES, "second", "r-shared", "server"]
 DONATE = """import os, socket
@@ -224,6 +227,29 @@ def test_tcp(net, who):
          not error and late.send(b"x") and select.select([early], [], [], 10)[0] and early.recv(1), error)
 
 
+def test_load(net, who):
+    """Give one NAT 70,000 permissions for one port, and ask another for more ports than it has."""
+    pacer = net.socket("server", 3333, SERVER)
+    for node, ips, n_ports in ("busy", (SERVER, OTHER), 35000), ("full", (SERVER,), 17000):
+        s = net.socket(node)
+        for k, address in enumerate(itertools.product(ips, range(4000, 4000 + n_ports))):
+            if k % 100 == 0:  # a round trip keeps the queues from overflowing
+                s.sendto(b"pace", pacer.getsockname())
+                pacer.recv(99)
+            s.sendto(b"load", address)
+        if node == "busy":
+            case(f"{who}: a NAT with 70,000 permissions admits the reply to a new flow",
+                 arrives(net.servers[0], net.external(s), s))
+
+
+def test_gaps(who):
+    with sqlite3.connect(WORK / who / "run.db") as db:
+        gaps = db.execute("SELECT name, subject, causes, problem GLOB 'dropped *' FROM gap"
+                          " JOIN node ON id = node WHERE gap.kind = 'full NAT'").fetchall()
+    case(f"{who}: only the NAT without free ports is a gap",
+         gaps == [("r-full", "the NAT of r-full on eth1", "progress", 1)], gaps)
+
+
 def main():
     if os.geteuid() != 0 or not shutil.which("stun") or not os.path.exists("/usr/sbin/stund"):
         skip("needs root and the packages stun-client and stun-server")
@@ -235,10 +261,12 @@ def main():
     for who, prefix in ("root", [GN]), ("user", user):
         net = Network(prefix, who)
         try:
-            for test in test_kinds, test_hole_punching, test_timeout, test_neighbors, test_router, test_tcp:
+            for test in (test_kinds, test_hole_punching, test_timeout, test_neighbors, test_router, test_tcp,
+                         test_load):
                 test(net, who)
         finally:
             case(f"{who}: the run ends normally", net.end() == 0)
+        test_gaps(who)
 
     example = TOP / "topo/home-routers.yaml"
     ran = gn("run", example, "-o", "stun")

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/net/firewall.h"
 
-#include <sched.h>
-
 #include "live/net/daemons/daemon.h"
 #include "live/net/nat.h"
 #include "live/netlink/namespace.h"
@@ -165,16 +163,6 @@ static int load_rules4(const struct gn_setup *s, const char *node, int netns, st
 	return r;
 }
 
-static int install_nat(const struct gn_interface *i, int netns, struct gn_err *err)
-{
-	GN_NETNS_GUARD home = { .fd = -1 };
-	int r = gn_netns_guard_open(&home, err);
-
-	if (!r && setns(netns, CLONE_NEWNET))
-		r = gn_fail(err, -errno, "cannot enter the network namespace: %m");
-	return r ? r : gn_nat_install(i, err);
-}
-
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
 {
 	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
@@ -184,7 +172,7 @@ int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, stru
 		r = restore(s, put_drops, true, netns, err);
 	for (uint32_t i = 0; !r && s && i < s->n_interfaces; i++)
 		if (s->interfaces[i].nat)
-			r = install_nat(&s->interfaces[i], netns, err);
+			r = gn_nat_install(&s->interfaces[i], netns, err);
 	return r ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
 }
 

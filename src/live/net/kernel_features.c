@@ -13,6 +13,7 @@
 #include "live/net/nat.h"
 #include "live/net/network.h"
 #include "live/net/rstp.h"
+#include "live/netlink/namespace.h"
 #include "live/netlink/nft.h"
 #include "live/netlink/request.h"
 #include "live/netlink/tcp_sockets.h"
@@ -167,8 +168,10 @@ static int probe_firewall6(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
 static int probe_nat(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)
 {
 	const struct gn_nat nat = { .timeout = GN_SEC, .hairpin = true };
+	GN_NETNS_GUARD here = { .fd = -1 };
 
-	return gn_nat_install(&(struct gn_interface){ .name = "p0", .nat = &nat }, err);
+	return gn_netns_guard_open(&here, err)
+		       ?: gn_nat_install(&(struct gn_interface){ .name = "p0", .nat = &nat }, here.fd, err);
 }
 
 static int probe_ipv6(struct gn_nl_batch *b GN_UNUSED, struct gn_err *err)

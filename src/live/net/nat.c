@@ -11,15 +11,22 @@
 #include <linux/netfilter_ipv4.h>
 #include <netinet/ip_icmp.h>
 #include <netinet/tcp.h>
+#include <sched.h>
 #include <string.h>
 
+#include "live/netlink/namespace.h"
 #include "live/netlink/nft.h"
 #include "util/alloc.h"
 
 #define FAILURE "cannot install the nf_tables rules of masquerade"
+#define TABLE	"nat-%s"
 
 /* The external ports are 16384 to 32767, just below those that Linux gives to the router's own sockets. */
 enum { FIRST_PORT = 0x4000, PORT_MASK = 0x3fff, ATTEMPTS = 32 };
+
+/* A set without a size holds only 65535 elements. Linux preallocates buckets for the low 16 bits of a size.
+ */
+enum { SET_SIZE = 1 << 30 };
 
 /* The registers. A key of a set is a run of adjacent ones, and an endpoint is an address and a port. */
 enum { INSIDE = NFT_REG32_00, REMOTE = INSIDE + 2, EXTERNAL = REMOTE + 2, PORT, PEER, SCRATCH = PEER + 2 };
@@ -80,8 +87,12 @@ static void add_set(struct rules *r, const char *name, const char *key, size_t n
 	put_fields(r, NFTA_SET_KEY_TYPE, NFTA_SET_KEY_LEN, key, n);
 	if (value)
 		put_fields(r, NFTA_SET_DATA_TYPE, NFTA_SET_DATA_LEN, value, strlen(value));
-	if (timeout)
-		mnl_attr_put_u64(r->m, NFTA_SET_TIMEOUT, htobe64(timeout / (GN_SEC / 1000)));
+	if (!timeout)
+		return;
+	mnl_attr_put_u64(r->m, NFTA_SET_TIMEOUT, htobe64(timeout / (GN_SEC / 1000)));
+	struct nlattr *description = mnl_attr_nest_start(r->m, NFTA_SET_DESC);
+	PUT(r, NFTA_SET_DESC_SIZE, SET_SIZE);
+	mnl_attr_nest_end(r->m, description);
 }
 
 /* Begin a chain. Without a @type, only other chains lead to it. */
@@ -129,9 +140,17 @@ static void end_rule(struct rules *r, int verdict, const char *chain)
 	mnl_attr_nest_end(r->m, r->expressions);
 }
 
+static void use_object(struct rules *r, uint32_t type, const char *name)
+{
+	EXPRESSION(r, "objref", PUT(r, NFTA_OBJREF_IMM_TYPE, type),
+		   mnl_attr_put_strz(r->m, NFTA_OBJREF_IMM_NAME, name));
+}
+
+/* End a chain whose rules can fail only for lack of a port or of memory. */
 static void drop_the_rest(struct rules *r)
 {
 	begin_rule(r);
+	use_object(r, NFT_OBJECT_COUNTER, "dropped");
 	end_rule(r, NF_DROP, NULL);
 }
 
@@ -226,12 +245,6 @@ static void translate(struct rules *r, uint32_t type, uint32_t address, uint32_t
 		       NFTA_NAT_REG_PROTO_MIN, port));
 }
 
-static void limit_tracking(struct rules *r)
-{
-	EXPRESSION(r, "objref", PUT(r, NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_CT_TIMEOUT),
-		   mnl_attr_put_strz(r->m, NFTA_OBJREF_IMM_NAME, "flows"));
-}
-
 /* ---- the NAT ---- */
 
 static void add_state(struct rules *r, const struct gn_nat *nat)
@@ -245,6 +258,9 @@ static void add_state(struct rules *r, const struct gn_nat *nat)
 	add_set(r, "permitted", "pap", 1 + nat->filtering, NULL, nat->timeout);
 	add_set(r, "taken", "p", 1, NULL, 2 * nat->timeout);
 	add_set(r, "forwarded", "p", 1, NULL, 0);
+	request(r, NFT_MSG_NEWOBJ, NFTA_OBJ_NAME, "dropped");
+	PUT(r, NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER);
+	mnl_attr_nest_end(r->m, mnl_attr_nest_start(r->m, NFTA_OBJ_DATA));
 	request(r, NFT_MSG_NEWOBJ, NFTA_OBJ_NAME, "flows");
 	PUT(r, NFTA_OBJ_TYPE, NFT_OBJECT_CT_TIMEOUT);
 	struct nlattr *object = mnl_attr_nest_start(r->m, NFTA_OBJ_DATA);
@@ -296,16 +312,20 @@ static void add_outbound(struct rules *r)
 	drop_the_rest(r);
 
 	add_chain(r, "refresh", NULL, 0, 0);
+	begin_rule(r);
+	load_current(r, EXTERNAL, SOURCE);
+	look_up(r, "forwarded", PORT, 0);
+	end_rule(r, NFT_RETURN, NULL);
 	begin_rule_with_flow(r);
 	load_current(r, EXTERNAL, SOURCE);
-	match_absent(r, "forwarded", PORT);
 	load_original(r, PEER, DESTINATION);
-	limit_tracking(r);
+	use_object(r, NFT_OBJECT_CT_TIMEOUT, "flows");
 	update(r, "taken", PORT, 0);
 	update(r, "mappings", INSIDE, PORT);
 	update(r, "owners", EXTERNAL, INSIDE);
 	update(r, "permitted", PORT, 0);
 	end_rule(r, NFT_RETURN, NULL);
+	drop_the_rest(r);
 }
 
 /* Begin a rule for packets that are, or are not, on their way to the owner of a mapping. */
@@ -356,7 +376,7 @@ static void add_hooks(struct rules *r)
 
 	add_chain(r, "destination", "nat", NF_INET_PRE_ROUTING, NF_IP_PRI_NAT_DST - 1);
 	begin_arrival_rule(r);
-	limit_tracking(r);
+	use_object(r, NFT_OBJECT_CT_TIMEOUT, "flows");
 	translate(r, NFT_NAT_DNAT, INSIDE, INSIDE + 1);
 	end_rule(r, NF_ACCEPT, NULL);
 
@@ -419,16 +439,26 @@ static int commit(struct rules *r, struct gn_err *err)
 	return gn_nl_flush(&r->batch, err);
 }
 
-int gn_nat_install(const struct gn_interface *i, struct gn_err *err)
+static int open_socket(int netns, int *ret, struct gn_err *err)
+{
+	GN_NETNS_GUARD home = { .fd = -1 };
+	int r = gn_netns_guard_open(&home, err);
+
+	if (!r && setns(netns, CLONE_NEWNET))
+		r = gn_fail(err, -errno, "cannot enter the network namespace: %m");
+	return r ?: gn_nl_open(NETLINK_NETFILTER, ret, err);
+}
+
+int gn_nat_install(const struct gn_interface *i, int netns, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) struct rules *r = gn_alloc(1, sizeof(*r));
 	GN_CLEANUP(gn_close_p) int fd = -1;
-	int result = gn_nl_open(NETLINK_NETFILTER, &fd, err);
+	int result = open_socket(netns, &fd, err);
 
 	if (result)
 		return result;
 	r->interface = i;
-	snprintf(r->table, sizeof(r->table), "nat-%s", i->name);
+	snprintf(r->table, sizeof(r->table), TABLE, i->name);
 	gn_nl_use(&r->batch, fd);
 	gn_nft_queue_marker(&r->batch, NFNL_MSG_BATCH_BEGIN, FAILURE);
 	add_state(r, i->nat);
@@ -446,4 +476,40 @@ int gn_nat_install(const struct gn_interface *i, struct gn_err *err)
 		result = commit(r, err);
 	}
 	return result;
+}
+
+/* ---- the counter ---- */
+
+static int read_attribute(const struct nlattr *a, void *packets)
+{
+	if (mnl_attr_get_type(a) == NFTA_COUNTER_PACKETS)
+		*(uint64_t *)packets = be64toh(mnl_attr_get_u64(a));
+	return MNL_CB_OK;
+}
+
+static int read_counter(const struct nlmsghdr *m, void *packets)
+{
+	const struct nlattr *a;
+
+	mnl_attr_for_each(a, m, sizeof(struct nfgenmsg))
+	{
+		if (mnl_attr_get_type(a) == NFTA_OBJ_DATA)
+			mnl_attr_parse_nested(a, read_attribute, packets);
+	}
+	return 0;
+}
+
+int gn_nat_count_dropped(const struct gn_interface *i, int netns, uint64_t *ret, struct gn_err *err)
+{
+	GN_CLEANUP(gn_free_p) char *table = gn_format(TABLE, i->name);
+	GN_CLEANUP(gn_close_p) int fd = -1;
+	_Alignas(8) char buffer[128] = { 0 };
+	struct nlmsghdr *m = mnl_nlmsg_put_header(buffer);
+	struct nfgenmsg *header = mnl_nlmsg_put_extra_header(m, sizeof(*header));
+
+	m->nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETOBJ;
+	header->nfgen_family = NFPROTO_IPV4;
+	mnl_attr_put_strz(m, NFTA_OBJ_TABLE, table);
+	mnl_attr_put_u32(m, NFTA_OBJ_TYPE, htonl(NFT_OBJECT_COUNTER));
+	return open_socket(netns, &fd, err) ?: gn_nl_dump(fd, m, read_counter, ret, err);
 }

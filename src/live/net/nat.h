@@ -22,5 +22,9 @@
 
 #include "topo/ethernet.h"
 
-/* Install the rules for @i->nat in the caller's network namespace. The interface need not exist yet. */
-int gn_nat_install(const struct gn_interface *i, struct gn_err *err);
+/* Install the rules for @i->nat in the network namespace @netns. The interface need not exist yet. */
+int gn_nat_install(const struct gn_interface *i, int netns, struct gn_err *err);
+
+/* Read how many packets that NAT has dropped for lack of a port or of memory. @ret stays unchanged if the
+ * node has removed the rules. */
+int gn_nat_count_dropped(const struct gn_interface *i, int netns, uint64_t *ret, struct gn_err *err);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "live/net/daemons/ovs.h"
+#include "live/net/nat.h"
 #include "store/gaps.h"
 
 struct gn_network *gn_network_new(const struct gn_topology *t)
@@ -70,8 +71,28 @@ gn_dur gn_network_phase_time(const struct gn_network *net, enum gn_build_phase p
 	return net->phase_time[phase];
 }
 
+static void record_nat_gap(const struct gn_network *net, const struct gn_interface *i, struct gn_store *store)
+{
+	struct gn_err why;
+	uint64_t dropped = 0;
+	const int r = gn_nat_count_dropped(i, net->netns.nodes[i->node], &dropped, &why);
+	GN_CLEANUP(gn_free_p)
+	char *subject = gn_format("the NAT of %s on %s", net->topology->nodes[i->node].name, i->name);
+
+	if (r < 0)
+		gn_wrap(&why, r, "may have dropped packets");
+	if (r < 0 || dropped)
+		gn_store_gap(store, (struct gn_gap){ GN_GAP_FULL_NAT, GN_GAP_UNTIMED, i->node, subject,
+						     .problem = r < 0 ? why.text : NULL });
+}
+
 void gn_network_record_gaps(const struct gn_network *net, struct gn_store *store)
 {
+	const struct gn_topology *t = net->topology;
+
+	for (const struct gn_interface *i = NULL; t->ethernet && (i = gn_next_interface(t, i));)
+		if (i->nat && net->netns.nodes[i->node] >= 0)
+			record_nat_gap(net, i, store);
 	if (net->lacks_multicast)
 		gn_store_untimed_gap(store, GN_GAP_MISSING_MULTICAST, GN_NONE, "multicast");
 	if (net->lacks_routes)
