@@ -103,10 +103,17 @@ has "without iptables" "$(with_iptables /dev/null run net.yaml -o none)" 'instal
 has "the guest kernel is suggested if the host kernel rejects the rules" "$(with_iptables /bin/false run net.yaml --kernel host -o none)" \
 	'this kernel has no iptables.*guest'
 check "no result directory is created" test ! -e none
-# This stand-in for a kernel without the match socket accepts all other rules.
-printf '#!/bin/sh\n! grep -q socket rules\n' >no-socket && chmod 755 no-socket
+# In this stand-in, one variant of iptables rejects only the match socket, and the other rejects everything.
 sed '/^schedule:/,$d' net.yaml >idle.yaml
-has "a kernel without the match socket draws a warning" \
-	"$(with_iptables ./no-socket run idle.yaml --set duration=10ms --kernel host -o warned)" \
-	'node r: hole punching may fail'
+for kind in legacy nft; do
+	cat >no-socket <<-S
+		#!/bin/sh
+		case \$0 in *-$kind-*) ;; *) echo unusable; exit 1 ;; esac
+		if grep -q socket rules; then printf 'no such\\nmatch\\n'; exit 2; fi
+	S
+	chmod 755 no-socket
+	has "$kind: the warning about hole punching has the real error and a remedy" \
+		"$(with_iptables ./no-socket run idle.yaml --set duration=10ms --kernel host -o $kind)" \
+		"node r: hole punching may fail.*: iptables-$kind-restore exited with status 2: no such match; .*use a kernel"
+done
 finish

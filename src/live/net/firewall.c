@@ -127,40 +127,49 @@ static void put_guarded_rules4(const void *setup, FILE *f)
 
 /* ---- loading the rules ---- */
 
-static int restore(const struct gn_setup *s, void (*put)(const void *, FILE *), bool ipv6, int netns,
-		   struct gn_err *err)
+static int restore_with(const char *program, const struct gn_setup *s, void (*put)(const void *, FILE *),
+			int netns, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *rules = gn_write_to_string(put, s);
-	const char *argv[] = { restorers[ipv6][0], "rules", NULL };
 	const struct gn_daemon_options o = {
-		.argv = argv,
+		.argv = (const char *[]){ program, "rules", NULL },
 		.netns = netns,
 		.capabilities = GN_CAP(NET_ADMIN) | GN_CAP(NET_RAW),
 		.files = (const struct gn_daemon_file[]){ { "rules", rules }, { NULL, NULL } },
 	};
 
-	if (gn_daemon_run(&o, NULL, NULL, err) == 0)
-		return 0;
-	argv[0] = restorers[ipv6][1];
 	return gn_daemon_run(&o, NULL, NULL, err);
 }
 
+/* Return the index of the restorer that has loaded the rules, or -Exxx. */
+static int restore(const struct gn_setup *s, void (*put)(const void *, FILE *), bool ipv6, int netns,
+		   struct gn_err *err)
+{
+	if (restore_with(restorers[ipv6][0], s, put, netns, err) == 0)
+		return 0;
+	return restore_with(restorers[ipv6][1], s, put, netns, err) ?: 1;
+}
+
+/* The warning quotes the restorer that accepts the plain rules, because the other may not work at all. */
 static int load_rules4(const struct gn_setup *s, const char *node, int netns, struct gn_err *err)
 {
+	struct gn_err why[GN_ARRAY_LEN(restorers[0])];
 	bool masquerades = false;
 
 	for (uint32_t i = 0; i < s->n_interfaces; i++)
 		masquerades |= s->interfaces[i].masquerade;
-	if (masquerades && restore(s, put_guarded_rules4, false, netns, err) == 0)
-		return 0;
+	for (size_t k = 0; masquerades && k < GN_ARRAY_LEN(why); k++)
+		if (restore_with(restorers[0][k], s, put_guarded_rules4, netns, &why[k]) == 0)
+			return 0;
 	const int r = restore(s, put_rules4, false, netns, err);
 
-	if (masquerades && !r)
+	if (masquerades && r >= 0)
 		gn_log(GN_LOG_WARNING,
-		       "node %s: hole punching may fail, because iptables lacks the match socket or the target "
-		       "REJECT; use a kernel with CONFIG_NETFILTER_XT_MATCH_SOCKET and CONFIG_IP_NF_TARGET_REJECT",
-		       node);
-	return r;
+		       "node %s: hole punching may fail, because the rules for closed ports were not loaded: %s; if "
+		       "the match socket or the target REJECT is missing, use a kernel with "
+		       "CONFIG_NETFILTER_XT_MATCH_SOCKET and CONFIG_IP_NF_TARGET_REJECT, otherwise repeat the run",
+		       node, why[r].text);
+	return GN_MIN(r, 0);
 }
 
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
@@ -170,10 +179,10 @@ int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, stru
 
 	if (!r && s && s->n_drops && gn_firewall_has_ipv6(t))
 		r = restore(s, put_drops, true, netns, err);
-	for (uint32_t i = 0; !r && s && i < s->n_interfaces; i++)
+	for (uint32_t i = 0; r >= 0 && s && i < s->n_interfaces; i++)
 		if (s->interfaces[i].nat)
 			r = gn_nat_install(&s->interfaces[i], netns, err);
-	return r ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
+	return r < 0 ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
 }
 
 int gn_firewall_probe(bool ipv6, struct gn_err *err)
@@ -188,5 +197,5 @@ int gn_firewall_probe(bool ipv6, struct gn_err *err)
 
 	if (!r)
 		r = restore(&s, ipv6 ? put_drops : put_rules4, ipv6, here.fd, err);
-	return r == -ECHILD ? -EOPNOTSUPP : r;
+	return r == -ECHILD ? -EOPNOTSUPP : GN_MIN(r, 0);
 }
