@@ -215,7 +215,9 @@ static bool answer_reverse(const struct gn_topology *t, uint32_t net, const stru
 		return false;
 	for (const struct gn_net_port *port = t->nets->ports; port < t->nets->ports + t->nets->n_ports;
 	     port++) {
-		if (port->net != net || !is_reverse_of(q->name, &port->ip[v6]))
+		const struct gn_ip ip = gn_present_address(t, port->node, port->ip[v6]);
+
+		if (port->net != net || !is_reverse_of(q->name, &ip))
 			continue;
 		if (q->type == ns_t_ptr)
 			put_pointer(a, t->nodes[port->node].name, t->nets->all[net].domain);
@@ -236,14 +238,15 @@ static bool answer_forward(struct gn_dns_zone *z, uint32_t net, const struct que
 	const size_t rotation = z->rotations[2 * first + v6]++;
 
 	for (size_t k = 0; k < n; k++) {
-		const struct gn_ip *ip = &z->names[first + (rotation + k) % n].port->ip[v6];
+		const struct gn_net_port *port = z->names[first + (rotation + k) % n].port;
+		const struct gn_ip ip = gn_present_address(z->t, port->node, port->ip[v6]);
 
-		put_record(a, q->type, ip->bytes, gn_ip_size(ip));
+		put_record(a, q->type, ip.bytes, gn_ip_size(&ip));
 	}
 	return true;
 }
 
-/* Answer from the current addresses in a topology without networks. Return whether the name exists. */
+/* Answer in place of /etc/hosts, which on networks has only @from. Return whether the name exists. */
 static bool answer_current(const struct gn_topology *t, uint32_t from, const struct question *q,
 			   struct answer *a)
 {
@@ -251,10 +254,9 @@ static bool answer_current(const struct gn_topology *t, uint32_t from, const str
 	bool exists = false;
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		const struct gn_ip ip = gn_changes_address(t, v) ? gn_ip_from_u32(gn_current_ip(t, v), 32)
-								 : gn_host_address(t, v);
+		const struct gn_ip ip = gn_present_address(t, v, gn_host_address(t, v));
 
-		if (!gn_ip_to_u32(&ip) || gn_is_sidecar(t, v) ||
+		if (!gn_ip_to_u32(&ip) || gn_is_sidecar(t, v) || (t->nets && v != from) ||
 		    !(is_reverse ? is_reverse_of(q->name, &ip) : gn_host_has_name(t, from, v, q->name)))
 			continue;
 		exists = true;
@@ -270,12 +272,14 @@ static bool answer_current(const struct gn_topology *t, uint32_t from, const str
 static int resolve(struct gn_dns_zone *z, uint32_t node, const struct question *q, struct answer *a)
 {
 	const struct gn_nets *nets = z->t->nets;
-	bool exists = !nets && q->class == ns_c_in && answer_current(z->t, node, q, a);
+	bool exists = false;
 
 	for (uint32_t k = nets ? nets->first_port[node] : 0;
 	     nets && q->class == ns_c_in && !a->n_records && k < nets->first_port[node + 1]; k++)
 		exists |= answer_forward(z, nets->ports[k].net, q, a) ||
 			  answer_reverse(z->t, nets->ports[k].net, q, a);
+	if (!exists && q->class == ns_c_in && (!nets || gn_changes_address(z->t, node)))
+		exists = answer_current(z->t, node, q, a);
 	if (exists)
 		return ns_r_noerror;
 	/* After a refusal, a resolver asks its next server. */
@@ -294,7 +298,7 @@ size_t gn_dns_answer(struct gn_dns_zone *z, uint32_t node, const uint8_t *query,
 	const size_t max = stream ? GN_DNS_MESSAGE_MAX : q.udp_max ? q.udp_max : NS_PACKETSZ;
 	struct answer a = { .data = memcpy(ret, query, q.end),
 			    .n = q.end,
-			    .ttl = z->t->nets ? TTL_S : 0, /* a cache must not keep a changing address */
+			    .ttl = z->t->nets ? TTL_S : 0, /* only networks imitate Docker's caching */
 			    .max = max - (q.udp_max ? OPT_SIZE : 0) };
 
 	if (code == ns_r_noerror)

@@ -213,7 +213,8 @@ char *gn_hosts_text(const struct gn_topology *t, bool all)
 void gn_hosts_write_own(const struct gn_topology *t, uint32_t node, FILE *f)
 {
 	write_localhost(t, f);
-	write_node(&(struct hosts){ .t = t, .all = t->nets != NULL, .own = true }, node, f);
+	if (!gn_changes_address(t, node))
+		write_node(&(struct hosts){ .t = t, .all = t->nets != NULL, .own = true }, node, f);
 }
 
 void gn_hosts_write_extra(const struct gn_topology *t, uint32_t node, FILE *f)

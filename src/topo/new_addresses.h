@@ -2,9 +2,10 @@
 /*
  * The nodes that restart with another IPv4 address (the schedule's key `ip`).
  *
- * The plan lists every address that a node will have, and no two nodes share one. Partitions and captures
- * therefore identify a node by any of them, and need no update. Each running process has its own copy of
- * /etc/hosts, so that file omits the names of such nodes, and the built-in name server answers for them.
+ * The plan lists every address that a node will have, and no two nodes share one. Partitions, captures and
+ * the routers of `networks:` therefore identify a node by any of them, and need no update. Each running
+ * process has its own copy of /etc/hosts, so that file omits the names of such nodes, and the built-in name
+ * server answers for them.
  */
 #pragma once
 
@@ -53,6 +54,12 @@ static inline uint32_t gn_current_ip(const struct gn_topology *t, uint32_t node)
 	const struct gn_new_addresses *a = gn_new_addresses_of(t);
 
 	return (a && a->current ? a->current[node] : 0) ?: t->nodes[node].ip;
+}
+
+/* Return the address that @node has now in place of its planned address @ip. */
+static inline struct gn_ip gn_present_address(const struct gn_topology *t, uint32_t node, struct gn_ip ip)
+{
+	return gn_changes_address(t, node) ? gn_ip_from_u32(gn_current_ip(t, node), ip.bits) : ip;
 }
 
 static inline bool gn_has_embedded_dns(const struct gn_topology *t)

@@ -50,7 +50,16 @@ refused 'a new address requires a topology with links'
 printf '%s\n' "schedule: [{$move}]" 'nodes: [{name: m}, {name: n}]' 'links: [{between: [m, n]}]' \
 	'gossip: {protocol: push}' >t.yaml
 refused 'its gossip peers identify it by the planned one'
-printf '%s\n' "schedule: [{$move}]" 'nodes: [{name: m, command: sleep 9, networks: [a]}]' \
-	'networks: {a: {}}' >t.yaml
-refused 'the addresses of "networks" are fixed'
+
+# on_networks NETWORKS [KEYS OF a] [KEYS OF other]
+on_networks() {
+	printf '%s\n' "schedule: [{$move}]" "networks: {a: {subnet: 10.1.0.0/24, ${2:-}}, b: {}}" \
+		"nodes: [{name: m, command: sleep 9, networks: $1}, {name: other, networks: [a], ${3:-}}]" >t.yaml
+}
+on_networks '[a]' && check "a node on one network is accepted" gn validate t.yaml
+on_networks '[a, b]' && refused 'only a node on exactly one network'
+on_networks '[a]' 'ipv6: true' && refused 'only a node on exactly one network, without IPv6'
+on_networks '[b]' && refused 'give its network another "subnet"'
+on_networks '[a]' 'gateway: 10.1.0.77' && refused '10.1.0.77 belongs to'
+on_networks '[a]' '' 'hosts: {db: m}' && refused 'the "hosts" of other would not follow'
 finish

@@ -31,7 +31,7 @@ static void write_records(const struct gn_topology *t, FILE *f)
 			continue;
 		fprintf(f, "%s%c%s%c%s%c", t->nodes[node].name, '\0', gn_host_name(t, v), '\0',
 			gn_domain_name(t, v), '\0');
-		if (!gn_new_addresses_of(t)) /* otherwise the nodes keep the common file */
+		if (t->nets || !gn_new_addresses_of(t)) /* otherwise the nodes keep the common file */
 			gn_hosts_write_own(t, v, f);
 		fputc('\0', f);
 		gn_hosts_write_extra(t, v, f);

@@ -254,7 +254,7 @@ static int connect_in_node(const struct gn_ports *p, const struct gn_network *ne
 
 	if (setns(gn_network_netns(net, port->node), CLONE_NEWNET))
 		return -1;
-	const struct gn_ip ip = shared	  ? *shared->ip
+	const struct gn_ip ip = shared	  ? gn_present_address(p->t, shared->node, *shared->ip)
 				: planned ? gn_ip_from_u32(planned, 32)
 					  : current_address();
 	const union address a = address_of(&ip, port->port);

@@ -293,9 +293,21 @@ static void rename_only_id(const struct gn_container_process *p)
 		gn_stage_keep_namespace(file, "user");
 }
 
-int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *err)
+int gn_settings_write_variables(struct gn_stage *s, const char *host_name, struct gn_err *err)
 {
 	const struct gn_container *c = s->container;
+	const char *home = "/";
+
+	resolve_user(s, "/root", &(struct gn_container_process){ .uid = 0 }, &home, NULL);
+	const int r = write_environment(s, "/environment", c->has_variables, c->tty, host_name, home)
+			      ?: write_environment(s, "/variables", true, false, host_name, home);
+
+	return r < 0 ? gn_fail(err, r, "cannot store the container's variables: %s", strerror(-r))
+		     : write_command(s, err);
+}
+
+int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *err)
+{
 	struct gn_container_process p;
 	const char *home = "/";
 
@@ -310,10 +322,6 @@ int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *
 	if (p.has_one_id && p.uid)
 		rename_only_id(&p);
 	r = gn_stage_write("/process", &p, sizeof(p), 0644);
-	if (r == 0)
-		r = write_environment(s, "/environment", c->has_variables, c->tty, host_name, home);
-	if (r == 0)
-		r = write_environment(s, "/variables", true, false, host_name, home);
 	return r < 0 ? gn_fail(err, r, "cannot store the container's settings: %s", strerror(-r))
-		     : write_command(s, err);
+		     : gn_settings_write_variables(s, host_name, err);
 }

@@ -172,6 +172,8 @@ const char *gn_stage_working_dir(const struct gn_stage *s);
 
 /* Write /process and the files with the command line and the variables. This needs /root. */
 int gn_settings_write(struct gn_stage *s, const char *host_name, struct gn_err *err);
+/* Like gn_settings_write(), but keep /process. */
+int gn_settings_write_variables(struct gn_stage *s, const char *host_name, struct gn_err *err);
 
 /* Return the container's user ID according to /overlay, unless a volume replaces /etc/passwd. */
 uid_t gn_settings_guess_user(struct gn_stage *s);

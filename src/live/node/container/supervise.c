@@ -10,6 +10,7 @@
 
 #include "live/node/container/launch.h"
 #include "live/node/faults/setup.h"
+#include "topo/new_addresses.h"
 #include "util/spawn.h"
 
 static struct {
@@ -113,6 +114,8 @@ static int prepare_program(const void *context, struct gn_err *err)
 		r = gn_stage_init(&s, at->t, at->node, err);
 	if (r == 0 && mknod("/started", S_IFREG, 0) < 0)
 		r = gn_root_assemble(&s, err);
+	if (r == 0 && gn_changes_address(at->t, at->node)) /* for $IP */
+		r = gn_settings_write_variables(&s, own.names.host_name, err);
 	if (r == 0)
 		gn_root_show_limits(&s);
 	return r;

@@ -14,6 +14,7 @@
 #include "live/node/container/container.h"
 #include "live/node/sandbox/sandbox.h"
 #include "topo/networks.h"
+#include "topo/new_addresses.h"
 #include "live/node/triggers.h"
 #include "util/fd_passing.h"
 #include "util/reaper.h"
@@ -37,7 +38,7 @@ void gn_client_variables_for(const struct gn_client *c, uint32_t number, uint32_
 	const struct gn_net_port *shared = gn_nets_shared_port(c->o->topology, c->o->node, target);
 
 	gn_node_variables(c->o->topology, target, &ret->target);
-	if (shared)
+	if (shared && !gn_changes_address(c->o->topology, shared->node))
 		gn_ip_text(shared->ip, ret->target.ip);
 	ret->all[2] = (struct gn_named_text){
 		"TARGET", c->o->topology->nodes[gn_network_owner(c->o->topology, target)].name
