@@ -135,6 +135,15 @@ fails slow 'nanosleep(&(struct timespec){ 2 }, NULL)' >/dev/null
 same "a long step, which stalls the other nodes, is blamed on its node" \
 	"$(sql slow/run.db "SELECT verdict, detail FROM fidelity WHERE what = 'stalled'")" "invalid|n7"
 
+"$tools/gossipnet_shared" run lan.yaml -q -o both --set gossip.processes=separate --set duration=300ms
+same "the program for the tests of BOTH_WAYS shares processes" "$(meta both gossip_processes)" shared
+
+overloaded=(run lan.yaml -q --set nodes.n.count=100 --set gossip.period=10us --set duration=300ms)
+gn "${overloaded[@]}" -o separate --set gossip.processes=separate 2>/dev/null
+has "an overloaded run names the key" "$(meta separate verdict_reason)" 'so set gossip.processes to shared'
+gn "${overloaded[@]}" -o shared 2>/dev/null
+same "unless it has the key" "$(meta shared verdict) $(meta shared verdict_reason | grep -c gossip.processes)" "invalid 0"
+
 # interrupted PROCESSES FAULT: the fault hits all nodes while n7 is in a long step.
 interrupted() {
 	fails "$1-$2" 'nanosleep(&(struct timespec){ 1, 500000000 }, NULL)' --set "gossip.processes=$1" \
@@ -146,14 +155,4 @@ for processes in shared separate; do
 	in_background interrupted "$processes" pause
 	in_background interrupted "$processes" kill
 done
-
-"$tools/gossipnet_shared" run lan.yaml -q -o both --set gossip.processes=separate --set duration=300ms
-same "the program for the tests of BOTH_WAYS shares processes" "$(meta both gossip_processes)" shared
-
-collect_background # the overload would stall those runs
-overloaded=(run lan.yaml -q --set nodes.n.count=100 --set gossip.period=10us --set duration=300ms)
-gn "${overloaded[@]}" -o separate --set gossip.processes=separate 2>/dev/null
-has "an overloaded run names the key" "$(meta separate verdict_reason)" 'so set gossip.processes to shared'
-gn "${overloaded[@]}" -o shared 2>/dev/null
-same "unless it has the key" "$(meta shared verdict) $(meta shared verdict_reason | grep -c gossip.processes)" "invalid 0"
 finish
