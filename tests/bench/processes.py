@@ -13,7 +13,9 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
+import textwrap
 import time
+from itertools import product
 from pathlib import Path
 from statistics import median
 
@@ -122,28 +124,32 @@ def large(report, arguments):
 
 
 def agree(report, arguments):
-    for protocol in ("push-pull", "memberlist", "gossipsub"):
-        topology = lan(300, duration="10s", until="informed", log="first",
-                       gossip={"protocol": protocol, "period": "200ms"},
-                       events=[{"at": "600ms", "from": "n1"}],
-                       schedule=[{"at": "200ms", "kill": "n2", "for": "200ms"},
-                                 {"at": "500ms", "pause": "n3", "for": "300ms"}])
+    for protocol in arguments.protocols:
+        # The start of GossipSub's connections overloads separate processes for a moment.
+        begin, period = (3000, "1s") if protocol == "gossipsub" else (200, "200ms")
+        topology = lan(300, duration="20s", until="informed", log="first",
+                       gossip={"protocol": protocol, "period": period},
+                       events=[{"at": f"{begin + 400}ms", "from": "n1"}],
+                       schedule=[{"at": f"{begin}ms", "kill": "n2", "for": "200ms"},
+                                 {"at": f"{begin + 300}ms", "pause": "n3", "for": "300ms"}])
         topology["links"][0]["delay"] = "10ms"
         if protocol == "gossipsub":
+            # With equal delays, each hop of the flood would be one burst that waits for the CPUs.
+            topology["links"][0].update(delay="100ms", jitter="80ms", order="kept")
             topology["gossip"].update(overlay="k-out", degree=5)
         with tempfile.TemporaryDirectory() as directory:
-            for processes in ("separate", "shared"):
-                topology["gossip"]["processes"] = processes
-                study = {"backend": "live", "seeds": arguments.seeds, "topology": topology}
-                Path(directory, f"{processes}.study.yaml").write_text(json.dumps(study))
-                subprocess.run([GOSSIPNET, "study", "-q", f"{processes}.study.yaml", "-o", processes],
+            Path(directory, "t.yaml").write_text(json.dumps(topology))
+            for seed, processes in product(range(1, arguments.seeds + 1), ("separate", "shared")):
+                Path(directory, processes).mkdir(exist_ok=True)
+                subprocess.run([GOSSIPNET, "run", "t.yaml", "-q", "--no-report", f"--seed={seed}",
+                                f"--set=gossip.processes={processes}", "-o", f"{processes}/{seed}"],
                                cwd=directory, check=False)
             compared = subprocess.run([GOSSIPNET, "compare", "separate", "shared"], cwd=directory,
                                       capture_output=True, text=True, check=False)
-        for line in (compared.stdout + compared.stderr).splitlines():
-            print(f"#       {line}")
-        report.row(protocol, f"{arguments.seeds} seeds", "no difference",
-                   compared.returncode == 0 and "no significant difference" in compared.stdout.lower())
+        rows = [line for line in compared.stdout.splitlines() if f" {arguments.seeds}, " in line]
+        print(textwrap.indent(compared.stdout.rpartition("\nEach value")[0] or compared.stderr, "#       "))
+        report.row(protocol, f"{len(rows)} metrics over {arguments.seeds} seeds", "no difference",
+                   bool(rows) and all(row.endswith("no difference shown") for row in rows))
 
 
 def main():
@@ -152,6 +158,8 @@ def main():
     parser.add_argument("--runs", type=int, default=5, help="of cost and large (default: 5)")
     parser.add_argument("--hosts", type=int, default=10000, help="of large (default: 10000)")
     parser.add_argument("--seeds", type=int, default=20, help="of agree (default: 20)")
+    parser.add_argument("--protocols", nargs="+", default=["push-pull", "memberlist", "gossipsub"],
+                        help="of agree")
     report = Report()
     run_parts(parser, parts, report)
     return not report.good
