@@ -26,6 +26,7 @@ struct gn_options {
 	bool flood, json, netviz;			       /* --flood, --json, --netviz */
 	bool miminet;					       /* --miminet */
 	const char *history, *initial;			       /* --history, --initial; NULL if absent */
+	const char *isolation;				       /* --isolation; NULL if absent */
 	const char *at, *of;				       /* --at, --of; NULL if absent */
 	const char *from, *until, *baseline;		       /* --from, --until, --baseline */
 	bool all;					       /* --all */
@@ -143,7 +144,7 @@ struct gn_command_row {
 	ROW(export, RESULT, "export", "RUN|STUDY", "export a result as CSV files or in another tool's format", \
 	    "output json netviz miminet history", 1, 1) \
 	ROW(judge, RESULT, "judge", "HISTORY", "check the consistency of a history that Jepsen or another tool recorded", \
-	    "initial", 1, 1) \
+	    "initial isolation", 1, 1) \
 	ROW(reclaim, RESULT, "reclaim", "DIRECTORY", "take over the files that the containers of killed runs have left", \
 	    "", 1, 1) \
 	ROW(ls, LIVE, "ls", "", "list the running networks", "", 0, 0) \

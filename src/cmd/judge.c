@@ -4,6 +4,7 @@
 
 #include "cmd/cmd.h"
 #include "history/files/jepsen.h"
+#include "report/isolation.h"
 #include "report/service.h"
 #include "util/text.h"
 
@@ -23,8 +24,11 @@ static int read_history_file(const char *path, char **ret, size_t *ret_n, struct
 enum { JUDGE_HOLDS, JUDGE_VIOLATED, JUDGE_REFUSED, JUDGE_UNJUDGED };
 
 /* Judge and release @file. Return: the exit status, and in @ret the summary to free(). */
-static int judge_file(struct gn_history_file *file, const char *initial, char **ret)
+static int judge_file(struct gn_history_file *file, const struct gn_options *o, char **ret)
 {
+	const enum gn_level level =
+		o->isolation ? gn_level_named(o->isolation) : GN_LEVEL_STRICT_SERIALIZABLE;
+	const char *initial = o->initial;
 	struct gn_history *first = &file->histories->h;
 	bool any[GN_FINDING_VIOLATED + 1] = { false };
 	struct gn_string summary;
@@ -34,9 +38,10 @@ static int judge_file(struct gn_history_file *file, const char *initial, char **
 
 	if (initial && gn_history_intern(first, initial, n, &first->initial))
 		gn_out_of_memory();
-	for (size_t i = 0; i < file->n; i++)
-		any[gn_consistency_judge(&file->histories[i].h, file->n > 1 ? file->histories[i].set : NULL,
-					 f)] = true;
+	for (const struct gn_file_history *x = file->histories; x < file->histories + file->n; x++)
+		any[gn_is_transactional(x->h.model)
+			    ? gn_isolation_judge(&x->h, level, f)
+			    : gn_consistency_judge(&x->h, file->n > 1 ? x->set : NULL, f)] = true;
 	*ret = gn_string_finish(&summary);
 	gn_history_file_done(file);
 	return any[GN_FINDING_VIOLATED]	  ? JUDGE_VIOLATED
@@ -57,17 +62,22 @@ int cmd_judge(const struct gn_options *o, int argc GN_UNUSED, char **argv, struc
 		return r;
 	if ((r = gn_history_file_read(text, n, false, &file, &cause)))
 		return gn_fail(err, r, "%s:%s", argv[1], cause.text);
-	if (o->initial && file.histories->h.model == GN_HISTORY_SET)
-		return gn_fail(err, -EINVAL, "--initial: %s has sets, which begin empty", argv[1]);
+	const enum gn_history_model model = file.histories->h.model;
+
+	if (o->initial && (model == GN_HISTORY_SET || model == GN_HISTORY_LIST_APPEND))
+		return gn_fail(err, -EINVAL, "--initial: %s has %s, which begin empty", argv[1],
+			       model == GN_HISTORY_SET ? "sets" : "lists");
+	if (o->isolation && !gn_is_transactional(model))
+		return gn_fail(err, -EINVAL, "--isolation: %s has no transactions", argv[1]);
 	const char *doubt = file.doubt;
 
 	if (!doubt) /* leave the memory to the checkers */
 		free(gn_steal_ptr(&text));
-	const int status = judge_file(&file, o->initial, &summary);
+	const int status = judge_file(&file, o, &summary);
 
 	if (doubt && (r = gn_history_file_read(text, n, true, &file, &cause)))
 		return gn_fail(err, r, "%s:%s", argv[1], cause.text);
-	if (doubt && judge_file(&file, o->initial, &second_summary) != status) {
+	if (doubt && judge_file(&file, o, &second_summary) != status) {
 		printf("cannot be judged: the verdict depends on %s\n", doubt);
 		return JUDGE_UNJUDGED;
 	}

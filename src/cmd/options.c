@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cmd/cmd.h"
+#include "config/isolation.h"
 #include "config/scalar.h"
 #include "config/units.h"
 #include "live/uml/virtual_kernel.h"
@@ -121,6 +122,12 @@ static int parse_help(struct gn_options *o GN_UNUSED, const char *value GN_UNUSE
 	return 1;
 }
 
+#define CHOICES(...)                     \
+	.choices = (const char *const[]) \
+	{                                \
+		__VA_ARGS__, NULL        \
+	}
+
 static const struct option_row {
 	char letter; /* short option, or 0 */
 	const char *name, *value, *help;
@@ -130,7 +137,7 @@ static const struct option_row {
 	bool repeats; /* the field is a NULL-terminated list of strings */
 	/* Custom parser, or NULL to store the value at @offset. Return: the same as gn_options_parse(). */
 	int (*parse)(struct gn_options *o, const char *value, struct gn_err *err);
-	const char *choices[3]; /* the only values that the option accepts, if the first is not NULL */
+	const char *const *choices; /* NULL, or the only values that the option accepts, followed by NULL */
 } options[] = {
 	{ 'o', "output", "PATH", "write the output to PATH instead of the default location",
 	  .parse = parse_output },
@@ -146,7 +153,7 @@ static const struct option_row {
 	{ 0, "env-file", "FILE", "read the Compose variables from FILE instead of .env; repeatable",
 	  TO(env_files), .repeats = true },
 	{ 0, "kernel", "WHICH", "kernel to run the network on: auto (default), host or uml", TO(kernel),
-	  .choices = { "auto", "host", "uml" } },
+	  CHOICES("auto", "host", "uml") },
 	{ 0, "virtual-time", NULL, "run the programs in virtual time, so that the run repeats exactly",
 	  TO(virtual_time) },
 	{ 0, "capture", NULL, "also capture the packets of all links", TO(capture) },
@@ -156,9 +163,9 @@ static const struct option_row {
 	  TO(outside) },
 	{ 0, "bisect", NULL, "find the moment from which the failure is inevitable", TO(bisect) },
 	{ 0, "shaper", "WHICH", "link shaper of live runs: auto (default), netem or user", TO(shaper),
-	  .choices = { "auto", "netem", "user" } },
+	  CHOICES("auto", "netem", "user") },
 	{ 0, "keep-data", "WHEN", "keep the nodes' files: always (default), failed or never", TO(keep_data),
-	  .choices = { "always", "failed", "never" } },
+	  CHOICES("always", "failed", "never") },
 	{ 0, "trust", NULL, "allow the users, privileges and host files that the file asks for", TO(trust) },
 	{ 0, "no-report", NULL, "do not write the HTML report (report.html)", TO(no_report) },
 	{ 0, "in", "NODE", "run the test command CMD in the network of NODE", TO(in) },
@@ -176,9 +183,11 @@ static const struct option_row {
 	{ 0, "netviz", NULL, "export the spread of events as a trace for the netviz viewer", TO(netviz) },
 	{ 0, "miminet", NULL, "export the captured packets for Miminet's packet animation", TO(miminet) },
 	{ 0, "history", "FORM", "export the clients' operations for Jepsen's checkers: edn, json or elle",
-	  TO(history), .choices = { "edn", "json", "elle" } },
+	  TO(history), CHOICES("edn", "json", "elle") },
 	{ 0, "initial", "VALUE", "the value of each register before its first write (default: none)",
 	  TO(initial) },
+	{ 0, "isolation", "LEVEL", "the level that transactions must keep (default: strict-serializable)",
+	  TO(isolation), .choices = (const char *const[]){ GN_LEVELS(GN_LEVEL_NAME, ) NULL } },
 	{ 0, "members", NULL, "plot how quickly failed members were detected as dead", TO(members) },
 	{ 0, "cdf", NULL, "plot the distribution of the arrival latency over all events", TO(cdf) },
 	{ 0, "coverage", NULL, "plot the number of informed nodes for each event", TO(coverage) },
@@ -285,11 +294,17 @@ static const struct option_row *find_option(int code)
 
 static int check_choice(const struct option_row *row, const char *value, struct gn_err *err)
 {
-	for (size_t i = 0; i < GN_ARRAY_LEN(row->choices); i++)
-		if (!strcmp(value, row->choices[i]))
+	struct gn_string all;
+
+	for (const char *const *c = row->choices; *c; c++)
+		if (!strcmp(value, *c))
 			return 0;
-	return gn_fail(err, -EINVAL, "--%s %s: expected %s, %s or %s", row->name, value, row->choices[0],
-		       row->choices[1], row->choices[2]);
+	gn_string_begin(&all);
+	for (const char *const *c = row->choices; *c; c++)
+		fprintf(all.f, "%s%s", c == row->choices ? "" : c[1] ? ", " : " or ", *c);
+	GN_CLEANUP(gn_free_p) char *expected = gn_string_finish(&all);
+
+	return gn_fail(err, -EINVAL, "--%s %s: expected %s", row->name, value, expected);
 }
 
 static int parse_option(struct gn_options *o, const struct option_row *row, const char *value,
@@ -299,7 +314,7 @@ static int parse_option(struct gn_options *o, const struct option_row *row, cons
 
 	if (row->parse)
 		return row->parse(o, value, err);
-	if (row->choices[0] && check_choice(row, value, err))
+	if (row->choices && check_choice(row, value, err))
 		return -EINVAL;
 	if (row->repeats)
 		append(*(const char ***)(void *)field, value);
@@ -327,9 +342,9 @@ void gn_options_print_names(const struct gn_command_row *c)
 bool gn_options_print_values(const struct gn_command_row *c, const char *word)
 {
 	for (const struct option_row *o = options; o < options + GN_ARRAY_LEN(options); o++) {
-		if (!o->choices[0] || !allows(c, o) || strncmp(word, "--", 2) || strcmp(word + 2, o->name))
+		if (!o->choices || !allows(c, o) || strncmp(word, "--", 2) || strcmp(word + 2, o->name))
 			continue;
-		for (size_t i = 0; i < GN_ARRAY_LEN(o->choices); i++)
+		for (size_t i = 0; o->choices[i]; i++)
 			puts(o->choices[i]);
 		return true;
 	}

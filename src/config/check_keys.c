@@ -13,6 +13,8 @@
 
 static const char *const eventuals[] = { "informed", "agreed", "served", "ready", NULL }; /* as in enum gn_eventual */
 
+static const char *const levels[] = { GN_LEVELS(GN_LEVEL_NAME, ) NULL };
+
 #define ANOMALY_NAME(id, property, anomaly, ...) anomaly,
 #define ANOMALY_CHECK(id, property, anomaly, metric_id, prerequisite, title, check, ...) \
 	{ GN_CLAIM_BOUND, "client", title, .metric = GN_METRIC_##metric_id, .needs = GN_WITH_##prerequisite, GN_UNPACK(check) },
@@ -65,6 +67,9 @@ static const struct gn_key keys[] = {
 	{ "max_anomalies", "upper bound on the number of stale reads, wrong values and other anomalies", GN_TYPE_UINT,
 	  .max = UINT32_MAX, .synonyms = "anomalies max_stale_reads max_duplicates",
 	  CLAIM(BOUND, "client kind", "anomalies", "anomaly", GN_METRIC_ANOMALIES, GN_WITH_MODEL, "no anomaly occurs") },
+	{ "isolation", "the isolation level that the transactions must keep", GN_TYPE_CHOICE, .choices = levels,
+	  .synonyms = "serializable isolation_level consistency_model",
+	  CLAIM(BOUND, "client", NULL, NULL, GN_METRIC_NOT_STRICT_SERIALIZABLE, GN_WITH_LIST_APPEND) },
 	{ "agree_within", "upper bound on the time until the states of the nodes agree after each fault", GN_TYPE_DURATION,
 	  .max = GN_RUN_MAX, .synonyms = "agree agreement max_agreement",
 	  CLAIM(BOUND, "state", "time to agree", "slow-agreement", GN_METRIC_AGREEMENT, GN_WITH_STATE) },

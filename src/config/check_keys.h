@@ -25,7 +25,7 @@ enum gn_prerequisite {
 	GN_WITH_MEMBERSHIP, /* the members run a membership protocol */
 	GN_WITH_CLIENT,
 	GN_WITH_VERIFY,	  /* a client that reads its writes back, or whose model accumulates them */
-	GN_WITH_MODEL,	  /* a client with any model */
+	GN_WITH_MODEL,	  /* a client with registers or a set */
 	GN_WITH_REPLICAS, /* a history whose final reads go to several replicas */
 	GN_WITH_STATE,
 	GN_WITH_LEADER, /* a state that may be a role with a single leader */

@@ -153,6 +153,7 @@ static const struct gn_schema target_schema = GN_SCHEMA("target", target_keys, g
 
 #define MODEL_NAME(id, name, ...) name,
 static const char *const models[] = { GN_MODELS(MODEL_NAME) NULL };
+static const char *const sql_levels[] = { "read-uncommitted", "read-committed", "repeatable-read", "serializable", NULL };
 static const struct gn_key client_keys[] = {
 	{ "name", "name of the client in the results", GN_TYPE_NAME, CLIENT(name), .required = true, .synonyms = "id label" },
 	{ "node", "the nodes or groups in which the client runs", GN_TYPE_REFERENCES, CLIENT(node), .required = true,
@@ -163,7 +164,7 @@ static const struct gn_key client_keys[] = {
 	  GN_TYPE_BOOL, CLIENT(spread), .max = 1, .value = "false", .synonyms = "balance rotate" },
 	{ "audit", "also send the request to every target on new connections, and let time zero wait for an answer",
 	  GN_TYPE_BOOL, CLIENT(audit), .max = 1, .default_note = "true if a check concerns the client" },
-	{ "rate", "requests per second, in each node", GN_TYPE_DECIMAL, CLIENT(rate), .min = GN_DECIMAL_ONE / 1000,
+	{ "rate", "requests per second, in each node; for transactions, the default is 100", GN_TYPE_DECIMAL, CLIENT(rate), .min = GN_DECIMAL_ONE / 1000,
 	  .max = RATE_MAX * (uint64_t)GN_DECIMAL_ONE, .value = "10", .synonyms = "rps qps" },
 	{ "every", "interval between requests, instead of a rate", GN_TYPE_DURATION, CLIENT(every), .min = GN_SEC / RATE_MAX,
 	  .max = GN_RUN_MAX, .synonyms = "interval period" },
@@ -182,9 +183,11 @@ static const struct gn_key client_keys[] = {
 	EXPECT_KEY(CLIENT, "regular expression that a successful reply matches"),
 	{ "verify", "how to read back, at the end of the run, each $VALUE that the client wrote", GN_TYPE_MAP,
 	  CLIENT(verify), .inner = &verify_schema, .synonyms = "durability" },
-	{ "model", "the data type of a workload: register, with read, write and cas; or set, with add and read",
+	{ "model", "the data type of a workload: register, with read, write and cas; set, with add and read; or list-append, with transactions",
 	  GN_TYPE_CHOICE, CLIENT(model), .choices = models, .synonyms = "workload" },
-	{ "keys", "number of registers", GN_TYPE_UINT, CLIENT(keys), .min = 1, .max = 10000, .value = "50" },
+	{ "isolation", "run transactions at this level of SQL, with PostgreSQL or a driver; implies the model list-append",
+	  GN_TYPE_CHOICE, CLIENT(isolation), .choices = sql_levels, .synonyms = "isolation_level level transactions" },
+	{ "keys", "number of registers; or of the lists that transactions use at a time, by default 5", GN_TYPE_UINT, CLIENT(keys), .min = 1, .max = 10000, .value = "50" },
 	{ "history", "clients with the same history share their keys and are checked together", GN_TYPE_NAME,
 	  CLIENT(history), .default_note = "the name of the model" },
 	{ "read", "how to read the register or set $KEY", GN_TYPE_MAP, CLIENT(operation[GN_OP_READ]), .inner = &read_schema },

@@ -64,7 +64,8 @@ struct gn_raw_target {
 struct gn_raw_client {
 	struct gn_raw raw;
 	struct gn_field name, node, target, rate, every, timeout, start, until, stall, api, verify;
-	struct gn_field spread, audit, model, keys, history, operation[GN_WORKLOAD_FUNCTIONS], final;
+	struct gn_field spread, audit, model, isolation, keys, history, operation[GN_WORKLOAD_FUNCTIONS],
+		final;
 	struct gn_field database[GN_TRANSPORT_KINDS];
 	struct gn_raw_exchange exchange;
 };

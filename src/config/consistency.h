@@ -7,29 +7,43 @@
  */
 #pragma once
 
-#include <stdbool.h>
+#include "config/isolation.h"
 
-/* Clients perform the first GN_WORKLOAD_FUNCTIONS; the others occur only in history files. */
-enum gn_op_function { GN_OP_READ, GN_OP_WRITE, GN_OP_CAS, GN_OP_ADD, GN_OP_APPEND };
+/* Clients perform the first GN_WORKLOAD_FUNCTIONS; their requests for transactions count as reads or writes.
+ */
+enum gn_op_function { GN_OP_READ, GN_OP_WRITE, GN_OP_CAS, GN_OP_ADD, GN_OP_APPEND, GN_OP_TXN };
 #define GN_WORKLOAD_FUNCTIONS GN_OP_APPEND
 
 static inline const char *gn_op_function_name(enum gn_op_function function)
 {
-	return (const char *const[]){ "read", "write", "cas", "add", "append" }[function];
+	return (const char *const[]){ "read", "write", "cas", "add", "append", "txn" }[function];
 }
 
 /* clang-format off */
 /* MODEL(constant, name, members of its struct gn_consistency_model) */
 #define GN_MODELS(MODEL) \
-	MODEL(REGISTER, "register", .keys = "keys read write cas", .operations = "read, write and cas", \
+	MODEL(REGISTER, "register", .keys = "keys read write cas", .operations = "a register has the operations read, write and cas", \
 	      .change = GN_OP_WRITE, \
 	      .lack = { "needs a client with \"model: register\"", "use that model, or another check" }) \
-	MODEL(SET, "set", .keys = "read add", .operations = "add and read", \
+	MODEL(SET, "set", .keys = "read add", .operations = "a set has the operations add and read", \
 	      .change = GN_OP_ADD, .accumulates = true, \
-	      .lack = { "of this kind needs a client with \"model: set\"", "use that model, or another kind" })
+	      .lack = { "of this kind needs a client with \"model: set\"", "use that model, or another kind" }) \
+	MODEL(LIST_APPEND, "list-append", .keys = "keys isolation", .operations = "gossipnet generates the steps of transactions", \
+	      .change = GN_OP_WRITE, .has_transactions = true, \
+	      .lack = { "needs a client with transactions", "give the client the key isolation, or \"model: list-append\"" })
+
+/* The models that occur only in history files. */
+#define GN_FILE_MODELS(MODEL) MODEL(RW_REGISTER, "rw-register", .keys = "", .has_transactions = true)
 
 #define GN_OF(model) (1u << GN_HISTORY_##model)
 #define GN_PROVEN .intolerable = true, .grave = true /* no load can cause it */
+
+/* Each isolation level is a property, whose anomalies are all those that rule it out. */
+#define GN_LEVEL_ANOMALY(ANOMALY, id, name, key, strength, order) \
+	ANOMALY(id, name, "not_" key, NOT_##id, LIST_APPEND, "anomalies that rule out " name, \
+		(.finding = "not-" name, .if_zero = "transactions keep the level " name), \
+		("not_" key, .option = "not-" name, .group = GN_GROUP_ISOLATION, .expected_if = "has_transactions", GN_PROVEN), \
+		name, .models = GN_OF(LIST_APPEND), .needs_final_reads = order != GN_ANY_ORDER)
 
 /*
  * ANOMALY(GN_GUARANTEE_ constant of the property that it violates, name of that property, its own name,
@@ -98,22 +112,29 @@ static inline const char *gn_op_function_name(enum gn_op_function function)
 		("diverged_keys", .option = "diverged", .group = GN_GROUP_VALUES, \
 		 .expected_if = "has_replicas", .intolerable = true), \
 		"converged", "key has diverged", "keys have diverged", .models = GN_OF(REGISTER) | GN_OF(SET), \
-		.needs_final_reads = true) /* a set is one key */
+		.needs_final_reads = true) /* a set is one key */ \
+	GN_LEVELS(GN_LEVEL_ANOMALY, ANOMALY)
 
 #define GN_MODEL_CONSTANT(id, ...) GN_HISTORY_##id,
-enum gn_history_model { GN_MODELS(GN_MODEL_CONSTANT) GN_N_MODELS };
+enum gn_history_model { GN_MODELS(GN_MODEL_CONSTANT) GN_FILE_MODELS(GN_MODEL_CONSTANT) GN_N_MODELS };
 
 #define GN_GUARANTEE_CONSTANT(id, ...) GN_GUARANTEE_##id,
 enum gn_guarantee { GN_ANOMALIES(GN_GUARANTEE_CONSTANT, GN_GUARANTEE_CONSTANT) GN_N_GUARANTEES };
 /* clang-format on */
 
+static inline enum gn_guarantee gn_guarantee_of_level(enum gn_level level)
+{
+	return (enum gn_guarantee)(GN_GUARANTEE_READ_COMMITTED + level);
+}
+
 extern const struct gn_consistency_model {
 	const char *name;
 	const char *keys;	    /* those of a client that depend on the model, separated by spaces */
-	const char *operations;	    /* for messages */
+	const char *operations;	    /* a sentence for messages */
 	enum gn_op_function change; /* without it, a history has nothing to check */
 	bool accumulates;	    /* no value is overwritten, and a read returns all of them */
-	const char *lack[2];	    /* the error and the remedy for a check that finds no such client */
+	bool has_transactions;
+	const char *lack[2]; /* the error and the remedy for a check that finds no such client */
 } gn_models[GN_N_MODELS];
 
 extern const struct gn_guarantee_info {
@@ -126,4 +147,9 @@ extern const struct gn_guarantee_info {
 static inline bool gn_guarantee_applies(enum gn_guarantee p, enum gn_history_model model)
 {
 	return gn_guarantees[p].models & 1u << model;
+}
+
+static inline bool gn_is_transactional(enum gn_history_model model)
+{
+	return gn_models[model].has_transactions;
 }

@@ -5,7 +5,7 @@ static void (*const checkers[])(struct gn_checker *c) = {
 	[GN_HISTORY_REGISTER] = gn_check_registers,
 	[GN_HISTORY_SET] = gn_check_set,
 };
-_Static_assert(GN_ARRAY_LEN(checkers) == GN_N_MODELS, "each model needs a checker");
+_Static_assert(GN_ARRAY_LEN(checkers) == GN_HISTORY_LIST_APPEND, "each model without transactions needs one");
 
 /* Return why no property of @h can hold, or NULL. */
 static const char *lack_of_evidence(const struct gn_history *h)

@@ -40,8 +40,8 @@ struct gn_findings {
 /* The default for the steps that searches may take, which is about two seconds' work. */
 #define GN_SEARCH_BUDGET UINT64_C(400000000)
 
-/* Judge all properties of the model of @h. The @budget also bounds the searches' memory, to about one byte
- * for two steps. The caller releases @ret with gn_findings_done(). */
+/* Judge all properties of the model of @h, which has no transactions. The @budget also bounds the searches'
+ * memory, to about one byte for two steps. The caller releases @ret with gn_findings_done(). */
 void gn_history_check(const struct gn_history *h, uint64_t budget, struct gn_findings *ret);
 
 /* Return whether the whole witness of @a is a cas that found a value which nobody had written. */

@@ -131,6 +131,27 @@ int gn_history_set_members(struct gn_history *h, struct gn_op *read, struct gn_t
 	return 0;
 }
 
+int gn_history_add_step(struct gn_history *h, struct gn_op *txn, const struct gn_txn_step *step)
+{
+	if (h->n_steps >= INT32_MAX / 8 || gn_grow(&h->steps, h->n_steps, &h->steps_cap, sizeof(*h->steps)))
+		return -ENOMEM;
+	if (!txn->n_steps++)
+		txn->first_step = (uint32_t)h->n_steps;
+	h->steps[h->n_steps++] = *step;
+	return 0;
+}
+
+int gn_history_add_element(struct gn_history *h, struct gn_txn_step *read, uint32_t value)
+{
+	if (h->n_elements >= INT32_MAX ||
+	    gn_grow(&h->elements, h->n_elements, &h->elements_cap, sizeof(*h->elements)))
+		return -ENOMEM;
+	if (!read->n_elements++)
+		read->first_element = (uint32_t)h->n_elements;
+	h->elements[h->n_elements++] = value;
+	return 0;
+}
+
 void gn_history_done(struct gn_history *h)
 {
 	if (h->texts) {
@@ -142,5 +163,7 @@ void gn_history_done(struct gn_history *h)
 	free(h->ops);
 	free(h->lines);
 	free(h->ranges);
+	free(h->steps);
+	free(h->elements);
 	*h = (struct gn_history){ 0 };
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * A history in memory: the operations that clients performed on registers or on a set, in any order.
- * history/check.h judges it. Every text (key, value, name of a session or replica) is stored once, and is
- * represented by its number.
+ * A history in memory: the operations that clients performed on registers or on a set, or their transactions,
+ * in any order. history/check.h judges it. Every text (key, value, name of a session or replica) is stored
+ * once, and is represented by its number.
  */
 #pragma once
 
@@ -34,6 +34,9 @@ struct gn_op {
 		struct {
 			uint32_t first_range, n_ranges; /* a read of a set; see gn_history_set_members() */
 		};
+		struct {
+			uint32_t first_step, n_steps; /* of GN_OP_TXN, in gn_history.steps */
+		};
 	};
 	uint16_t final;	  /* 0, or the round (1, 2, ...) of the reads of all replicas at the end */
 	uint8_t function; /* enum gn_op_function */
@@ -45,6 +48,17 @@ static inline uint32_t gn_op_replica(const struct gn_op *op)
 {
 	return op->replica ?: op->session;
 }
+
+/* One read or change within a transaction. A read has a result only if its transaction has committed. */
+struct gn_txn_step {
+	uint32_t key;
+	union {
+		uint32_t value;		/* written, appended, or read from a register */
+		uint32_t first_element; /* a read of a list, in gn_history.elements */
+	};
+	uint32_t n_elements;
+	uint8_t function; /* GN_OP_READ, GN_OP_WRITE or GN_OP_APPEND */
+};
 
 /* The texts with the numbers from @first to @last, inclusive. */
 struct gn_text_range {
@@ -65,6 +79,10 @@ struct gn_history {
 	uint32_t *lines; /* NULL, or the line of each invocation in a file, if the unit is another */
 	struct gn_text_range *ranges;
 	size_t n_ranges, ranges_cap;
+	struct gn_txn_step *steps; /* in the order of their transactions */
+	size_t n_steps, steps_cap;
+	uint32_t *elements;
+	size_t n_elements, elements_cap;
 
 	size_t n_texts; /* the highest number of a text */
 	struct gn_history_texts *texts;
@@ -88,5 +106,11 @@ int gn_history_add(struct gn_history *h, const struct gn_op *op);
  * Return: 0 or -ENOMEM.
  */
 int gn_history_set_members(struct gn_history *h, struct gn_op *read, struct gn_text_range *ranges, size_t n);
+
+/* Append a copy of @step to @txn, before any other operation gets a step. Return: 0 or -ENOMEM. */
+int gn_history_add_step(struct gn_history *h, struct gn_op *txn, const struct gn_txn_step *step);
+
+/* Append @value to the list that @read returned, before any other read gets one. Return: 0 or -ENOMEM. */
+int gn_history_add_element(struct gn_history *h, struct gn_txn_step *read, uint32_t value);
 
 void gn_history_done(struct gn_history *h);

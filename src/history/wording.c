@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Puts the witness of an anomaly into words. */
+#include "history/wording.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -37,23 +39,22 @@ static const char *const sentences[] = {
 };
 
 struct writer {
-	FILE *f;
-	const struct gn_history *h;
+	struct gn_wording_output out;
 	const struct gn_anomaly *a;
 	const uint32_t *witness;
-	int decimals;
 };
 
 static const struct gn_op *op_at(const struct writer *w, size_t i)
 {
-	return &w->h->ops[w->witness[i]];
+	return &w->out.h->ops[w->witness[i]];
 }
 
 /* A long text keeps both ends, because values that are built by appending differ at the end. */
-static void put_text(const struct writer *w, const char *before, uint32_t id, const char *after)
+void gn_put_text(const struct gn_wording_output *o, const char *before, uint32_t id, const char *after)
 {
-	const char *text = gn_history_text(w->h, id), *tail = text + strlen(text);
+	const char *text = gn_history_text(o->h, id), *tail = text + strlen(text);
 	int head = (int)GN_MIN(tail - text, TEXT_MAX);
+	char shown[TEXT_MAX + 1];
 
 	if (tail - text > TEXT_MAX) {
 		for (head = TEXT_MAX / 4; head && (text[head] & 0xc0) == 0x80;)
@@ -61,38 +62,40 @@ static void put_text(const struct writer *w, const char *before, uint32_t id, co
 		for (tail -= TEXT_MAX / 2; (*tail & 0xc0) == 0x80;)
 			tail++;
 	}
-	fprintf(w->f, "%s%.*s%s%s%s", before, head, text, text + head < tail ? "..." : "", tail, after);
+	snprintf(shown, sizeof(shown), "%.*s%s%s", head, text, text + head < tail ? "..." : "", tail);
+	gn_make_printable(shown);
+	fprintf(o->f, "%s%s%s", before, shown, after);
 }
 
 static void put_value(const struct writer *w, uint32_t id)
 {
 	if (id)
-		put_text(w, "\"", id, "\"");
+		gn_put_text(&w->out, "\"", id, "\"");
 	else
-		fputs("no value", w->f);
+		fputs("no value", w->out.f);
 }
 
-static void put_time(const struct writer *w, const char *before, int64_t t)
+void gn_put_time(const struct gn_wording_output *o, const char *before, int64_t t)
 {
-	if (w->h->unit)
-		fprintf(w->f, "%s%s %" PRId64, before, w->h->unit, t);
+	if (o->h->unit)
+		fprintf(o->f, "%s%s %" PRId64, before, o->h->unit, t);
 	else
-		fprintf(w->f, "%s%.*f s", before, w->decimals, (double)t / 1e9);
+		fprintf(o->f, "%s%.*f s", before, o->decimals, (double)t / 1e9);
 }
 
-static void put_session(const struct writer *w, const struct gn_op *op)
+void gn_put_session(const struct gn_wording_output *o, const struct gn_op *op)
 {
-	put_text(w, op->session ? "" : "a client", op->session, "");
-	if (w->h->lines)
-		fprintf(w->f, " (line %" PRIu32 ")", w->h->lines[op - w->h->ops]);
+	gn_put_text(o, op->session ? "" : "a client", op->session, "");
+	if (o->h->lines)
+		fprintf(o->f, " (line %" PRIu32 ")", o->h->lines[op - o->h->ops]);
 }
 
 static void put_key(const struct writer *w, const struct gn_op *op)
 {
-	if (w->h->model == GN_HISTORY_SET)
-		fputs("the set", w->f);
+	if (w->out.h->model == GN_HISTORY_SET)
+		fputs("the set", w->out.f);
 	else
-		put_text(w, op->key ? "key " : "the register", op->key, "");
+		gn_put_text(&w->out, op->key ? "key " : "the register", op->key, "");
 }
 
 /* Return when the witness first shows that @value was written. Its first operation is the wrong read. */
@@ -112,12 +115,12 @@ static void put_origin(const struct writer *w, const struct gn_op *read)
 
 	if (written == GN_FOREVER || !read->value) {
 		put_value(w, read->value);
-		fputs(read->value ? ", the initial value" : "", w->f);
-	} else if (w->h->unit || w->h->lines) {
+		fputs(read->value ? ", the initial value" : "", w->out.f);
+	} else if (w->out.h->unit || w->out.h->lines) {
 		put_value(w, read->value);
-		put_time(w, ", written at ", written);
+		gn_put_time(&w->out, ", written at ", written);
 	} else {
-		put_time(w, "the value written at ", written);
+		gn_put_time(&w->out, "the value written at ", written);
 	}
 }
 
@@ -125,16 +128,16 @@ static void put_result(const struct writer *w, const struct gn_op *read)
 {
 	bool has = false;
 
-	if (w->h->model == GN_HISTORY_REGISTER) {
+	if (w->out.h->model == GN_HISTORY_REGISTER) {
 		put_value(w, read->value);
 		return;
 	}
 	for (uint32_t i = 0; i < read->n_ranges; i++) {
-		const struct gn_text_range *range = &w->h->ranges[read->first_range + i];
+		const struct gn_text_range *range = &w->out.h->ranges[read->first_range + i];
 
 		has |= range->first <= w->a->value && w->a->value <= range->last;
 	}
-	fputs(has ? "values with " : "values without ", w->f);
+	fputs(has ? "values with " : "values without ", w->out.f);
 	put_value(w, w->a->value);
 }
 
@@ -147,21 +150,21 @@ static void put_operation(const struct writer *w, const struct gn_op *op)
 		[GN_OP_APPEND] = { " appended ", " tried to append " },
 	};
 
-	put_session(w, op);
+	gn_put_session(&w->out, op);
 	fputs(op->outcome == GN_OP_REJECTED ? " was told that the value was not "
 					    : verbs[op->function][op->outcome != GN_OP_OK],
-	      w->f);
+	      w->out.f);
 	if (op->function == GN_OP_CAS)
 		put_value(w, op->expected);
 	if (op->outcome != GN_OP_REJECTED) {
-		fputs(op->function == GN_OP_CAS ? " to " : "", w->f);
+		fputs(op->function == GN_OP_CAS ? " to " : "", w->out.f);
 		put_value(w, op->value);
 	}
-	put_text(w, op->replica ? " at " : "", op->replica, "");
-	put_time(w, op->outcome == GN_OP_UNKNOWN ? " (from " : " (", op->start);
+	gn_put_text(&w->out, op->replica ? " at " : "", op->replica, "");
+	gn_put_time(&w->out, op->outcome == GN_OP_UNKNOWN ? " (from " : " (", op->start);
 	if (op->outcome != GN_OP_UNKNOWN)
-		put_time(w, " to ", op->end);
-	fputc(')', w->f);
+		gn_put_time(&w->out, " to ", op->end);
+	fputc(')', w->out.f);
 }
 
 static void put_list(const struct writer *w)
@@ -174,9 +177,9 @@ static void put_list(const struct writer *w)
 	GN_CLEANUP(gn_free_p) uint32_t *order = gn_sort_ranked(pairs, n);
 
 	if (skipped)
-		fprintf(w->f, "after %zu more, ", skipped);
+		fprintf(w->out.f, "after %zu more, ", skipped);
 	for (size_t i = skipped; i < n; i++) {
-		fputs(i > skipped ? "; " : "", w->f);
+		fputs(i > skipped ? "; " : "", w->out.f);
 		put_operation(w, op_at(w, order[i]));
 	}
 }
@@ -185,23 +188,23 @@ static void put_field(const struct writer *w, char letter, const struct gn_op *o
 {
 	switch (letter) {
 	case 'r':
-		put_session(w, op);
-		fputs(" read ", w->f);
+		gn_put_session(&w->out, op);
+		fputs(" read ", w->out.f);
 		put_key(w, op);
 		put_field(w, 'f', op);
-		return put_time(w, " at ", op->start);
+		return gn_put_time(&w->out, " at ", op->start);
 	case 'n':
-		return put_session(w, op);
+		return gn_put_session(&w->out, op);
 	case 'k':
 		return put_key(w, op);
 	case 'f':
-		return put_text(w, op->replica ? " from " : "", op->replica, "");
+		return gn_put_text(&w->out, op->replica ? " from " : "", op->replica, "");
 	case 's':
-		return put_time(w, "at ", op->start);
+		return gn_put_time(&w->out, "at ", op->start);
 	case 'e':
-		return put_time(w, "at ", op->end);
+		return gn_put_time(&w->out, "at ", op->end);
 	case 'c':
-		return put_time(w, "at ", completion_of(w, op->value));
+		return gn_put_time(&w->out, "at ", completion_of(w, op->value));
 	case 'v':
 		return put_origin(w, op);
 	case 'q':
@@ -213,26 +216,23 @@ static void put_field(const struct writer *w, char letter, const struct gn_op *o
 	}
 }
 
-/* Return enough decimals to show which operations of the witness precede which. */
-static int choose_decimals(const struct writer *w)
+void gn_choose_decimals(struct gn_wording_output *o, const uint32_t *ops, size_t n)
 {
-	const size_t n = GN_MIN(w->a->n_witness, 2 * LISTED_MAX);
 	int64_t unit = 10000000;
-	int decimals = 2;
 
+	o->decimals = 2;
 	for (size_t i = 0; i < n * n; i++) {
-		const int64_t gap = op_at(w, i / n)->start - op_at(w, i % n)->end;
+		const int64_t gap = o->h->ops[ops[i / n]].start - o->h->ops[ops[i % n]].end;
 
 		for (; gap > 0 && gap < unit; unit /= 10)
-			decimals++;
+			o->decimals++;
 	}
-	return decimals;
 }
 
 char *gn_anomaly_text(const struct gn_history *h, const struct gn_findings *f, const struct gn_anomaly *a)
 {
 	struct gn_string text;
-	struct writer w = { gn_string_begin(&text), h, a, f->witnesses + a->witness, 0 };
+	struct writer w = { { gn_string_begin(&text), h, 0 }, a, f->witnesses + a->witness };
 	const char *p = sentences[a->wording];
 
 	if (a->wording == GN_SAY_OVERWRITTEN && !a->value)
@@ -243,15 +243,12 @@ char *gn_anomaly_text(const struct gn_history *h, const struct gn_findings *f, c
 		p = "%r0 and got %x0, which nobody had written to that key by then";
 	if (a->wording == GN_SAY_NO_ORDER && gn_is_baseless_cas(h, a))
 		p = "%l0, but nobody had written the first of these values by then";
-	w.decimals = choose_decimals(&w);
+	gn_choose_decimals(&w.out, w.witness, GN_MIN(a->n_witness, 2 * LISTED_MAX));
 	for (; *p; p += *p == '%' ? 3 : 1) {
 		if (*p == '%')
 			put_field(&w, p[1], op_at(&w, (size_t)(p[2] - '0')));
 		else
-			fputc(*p, w.f);
+			fputc(*p, w.out.f);
 	}
-	char *result = gn_string_finish(&text);
-
-	gn_make_printable(result);
-	return result;
+	return gn_string_finish(&text);
 }

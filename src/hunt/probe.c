@@ -123,7 +123,7 @@ static gn_dur served(const struct probe *p)
 	for (const struct gn_client_plan *c = t->clients; c < t->clients + t->n_clients; c++) {
 		const gn_dur pause = is_witness(p, c) ? ask(p, longest_pause, c->name) : 0;
 
-		if (pause >= 2 * c->interval + PAUSE_MIN)
+		if (pause >= 2 * c->interval * gn_client_burst(c) + PAUSE_MIN)
 			longest = GN_MAX(longest, pause);
 	}
 	return longest;

@@ -8,9 +8,9 @@
 #include "store/service/outages.h"
 #include "store/service/state_history.h"
 
-static const char *const tables[] = { "client_total", "outage",	     "candidate",  "impact",
-				      "agreement",    "convergence", "leadership", "consistency",
-				      "anomaly",      "witness",     "read_impact" };
+static const char *const tables[] = { "client_total", "outage",	     "candidate",   "impact",
+				      "agreement",    "convergence", "leadership",  "consistency",
+				      "anomaly",      "witness",     "read_impact", "witness_transaction" };
 
 bool gn_run_has_service(sqlite3 *db)
 {

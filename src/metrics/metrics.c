@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "config/isolation.h"
 #include "metrics/elections.h"
 #include "store/actions.h"
 #include "store/service/requests.h"
@@ -48,6 +49,8 @@ static const char agreement[] =
 	" FROM " table " AS k WHERE EXISTS (SELECT 1 FROM client WHERE history = k.history AND (?1 IS NULL OR name = ?1))"
 #define WITNESS "iif(outcome = 'violated', text, NULL)"
 #define OF_PROPERTY(property) IN_HISTORY("consistency") " AND property = '" property "'"
+#define LISTED(x, id, name, ...) ", '" name "'"
+#define NO_LEVEL " AND property NOT IN (''" GN_LEVELS(LISTED, ) ")"
 
 static const char lost_writes[] =
 	"SELECT total(lost), max(doubt), NULL, max(witness) FROM (SELECT lost, CASE WHEN acknowledged = 0"
@@ -64,8 +67,8 @@ static const char staleness[] =
 static const char anomalies[] =
 	"SELECT sum(count), max(doubt) FILTER (WHERE property NOT IN"
 	"  ('read_your_writes', 'monotonic_reads', 'no_flicker', 'converged')), NULL,"
-	" (SELECT text" IN_HISTORY("consistency") " AND count > 0 ORDER BY property = 'no_stale_reads', rowid)"
-	IN_HISTORY("consistency") " GROUP BY NULL";
+	" (SELECT text" IN_HISTORY("consistency") NO_LEVEL " AND count > 0 ORDER BY property = 'no_stale_reads', rowid)"
+	IN_HISTORY("consistency") NO_LEVEL " GROUP BY NULL";
 /* clang-format on */
 
 /* Consecutive rows of `leadership` with too many leaders are one split brain. */

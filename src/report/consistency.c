@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "report/format.h"
+#include "report/isolation.h"
 #include "report/service.h"
 #include "store/reader.h"
 
@@ -197,6 +198,10 @@ int gn_consistency_print(sqlite3 *db, FILE *f, struct gn_err *err)
 		r = read_verdicts(&v, err);
 		if (r)
 			break;
+		if (v.of[GN_GUARANTEE_READ_COMMITTED].outcome) {
+			gn_isolation_print(db, v.history, v.prefix, f);
+			continue;
+		}
 		print_violations(&v);
 		print_rest(&v);
 	}

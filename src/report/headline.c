@@ -85,6 +85,10 @@ static const char *const outages[] = {
 
 	"SELECT 'The registers were not linearizable.' FROM consistency WHERE property = 'linearizable' AND count > 0",
 
+	"SELECT 'The transactions rule out the level ' || property || ', by ' || substr(text, 1, instr(text, ':') - 1)"
+	" || '.' FROM consistency WHERE count > 0 AND history IN (SELECT history FROM consistency WHERE property = 'serializable')"
+	" ORDER BY rowid LIMIT 1",
+
 	"SELECT 'Client \"' || c.name || '\" saw an outage of ' || iif(recovered, '', 'at least ')"
 	" || duration(max(o.until_ns - o.t_ns)) || coalesce(' after \"' || f.title || '\"', ' without a fault')"
 	" || iif((o.client, o.t_ns) IN (SELECT client, t_ns FROM candidate), ' or another fault', '')"
@@ -96,6 +100,9 @@ static const char *const outages[] = {
 static const char *const others[] = {
 	"SELECT iif(min(outcome = 'holds'), 'The registers were linearizable.', NULL) FROM consistency"
 	" WHERE property = 'linearizable'",
+
+	"SELECT iif(min(outcome = 'holds'), 'The transactions were strictly serializable.', NULL) FROM consistency"
+	" WHERE property = 'strict-serializable'",
 
 	"SELECT iif(EXISTS (SELECT 1 FROM client_total WHERE requests > 0), 'No client saw an outage',"
 	" 'No request completed') || ?1 || '.'"

@@ -157,10 +157,12 @@ int gn_html_write_traffic(const struct gn_html_rows *rows, struct gn_json *j, st
  * the number of copies of the anomaly's value matters. */
 static const char witnesses[] = WITNESSED
 	", ranked AS (SELECT a.id AS anomaly, a.value AS concerned, a.key IS NULL AND function = 'read' AS of_set,"
-	"  o.*, o.client = a.client AND a.t_ns IN (o.t_ns, o.until_ns) AS shows FROM shown AS a"
-	"  JOIN witness AS w ON w.anomaly = a.id CROSS JOIN operation AS o ON o.rowid = w.operation)"
+	"  o.*, o.client = a.client AND a.t_ns IN (o.t_ns, o.until_ns) AS shows, number, dependency,"
+	"  t.text AS precedes FROM shown AS a JOIN witness AS w ON w.anomaly = a.id"
+	"  CROSS JOIN operation AS o ON o.rowid = w.operation LEFT JOIN witness_transaction AS t USING (anomaly, operation))"
 	" SELECT anomaly, client, t_ns, until_ns, target, function, iif(of_set, NULL, value) AS value, expected,"
-	"  outcome, final, shows, total, iif(of_set AND json_valid(value), (SELECT count(*) FROM json_each(r.value)"
+	"  outcome, final, shows, total, number, dependency, precedes,"
+	"  iif(of_set AND json_valid(value), (SELECT count(*) FROM json_each(r.value)"
 	"   AS e WHERE iif(e.type = 'array', concerned BETWEEN json_extract(e.value, '$[0]')"
 	"   AND json_extract(e.value, '$[1]'), concerned = e.value)), NULL) AS copies"
 	" FROM (SELECT *, count(*) OVER (PARTITION BY anomaly) AS total,"

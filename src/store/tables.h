@@ -171,7 +171,9 @@
 	TABLE(FILE_OPERATION, "file_operation", ABORT, NULL, INTEGER(node), TIME(t_ns), TEXT(what), \
 	      TEXT(path)) \
 	TABLE(CODE_COVERAGE, "code_coverage", ABORT, NULL, INTEGER(node), TIME(t_ns), TEXT(executable), \
-	      INTEGER(total), TEXT(reached))
+	      INTEGER(total), TEXT(reached)) \
+	TABLE(WITNESS_TRANSACTION, "witness_transaction", ABORT, NULL, INTEGER(anomaly), INTEGER(number), \
+	      INTEGER(operation), TEXT(dependency), TEXT(text))
 /* clang-format on */
 
 /* The condition for the rows of the table `assertion` that fail a run. */

@@ -37,6 +37,7 @@ struct gn_workload_plan {
 	const char *history;
 	uint32_t history_id; /* index of the history's first client */
 	uint32_t keys;	     /* 1 for a set */
+	gn_dur key_lifetime; /* after which transactions turn to new lists, so that these stay short */
 	struct gn_operation_plan operations[GN_WORKLOAD_FUNCTIONS];
 	/* The first instance of one client of each history reads these nodes at the end. Other clients have
 	 * none. A server that is not known to be a node is GN_NONE. */
@@ -68,6 +69,17 @@ struct gn_client_plan {
 static inline bool gn_share_history(const struct gn_client_plan *a, const struct gn_client_plan *b)
 {
 	return a->workload.model && b->workload.model && a->workload.history_id == b->workload.history_id;
+}
+
+static inline bool gn_has_transactions(const struct gn_client_plan *c)
+{
+	return c->workload.model && c->workload.model->has_transactions;
+}
+
+/* Return how many requests @c sends at once. Transactions that begin together overlap on any network. */
+static inline uint32_t gn_client_burst(const struct gn_client_plan *c)
+{
+	return gn_has_transactions(c) ? 4 : 1;
 }
 
 /* Return whether the @instance of @c does the final reads of its history. */

@@ -11,6 +11,9 @@
 /* The value of `tcp.end` that stands for the Redis serialization protocol. */
 #define GN_END_RESP "resp"
 
+/* The table of the transactions that gossipnet generates for PostgreSQL. */
+#define GN_LISTS_TABLE "gossipnet_lists"
+
 enum { GN_SQL_PARAMETERS_MAX = 32 };
 
 /* A client's connection to one of GN_DATABASES. */
@@ -44,8 +47,10 @@ struct gn_exchange_plan {
 	bool resp;	 /* instead, a TCP reply is one value of the Redis protocol */
 	uint32_t server; /* the node that the URL or the host names without a variable, or GN_NONE */
 	gn_strv command; /* also that of a driver */
-	/* The operation for a driver: "add", or in `verify` "read" or "find". NULL in a workload. */
+	/* The operation for a driver: "add", or in `verify` "read" or "find". NULL in a workload, but "txn"
+	 * for a transaction, whose steps are in the variable STEPS. */
 	const char *operation;
+	const char *isolation; /* of a transaction, as in SQL but in lowercase; or NULL */
 	/* SQL. Without parameters (NULL), the text may have several statements. */
 	const char *sql, *statement; /* as written, and with $1, $2 and so on for the variables */
 	gn_strv parameters;	     /* the names of those variables */

@@ -4,6 +4,7 @@
  *
  *	consistency FILE...		 prints for each history: verdict, seconds, witness
  *	consistency --generate MODEL N KEYS  prints: verdict, seconds, bytes per operation, search steps
+ *	consistency --transactions MODEL FLAW N	 prints: anomalies, seconds of the check, peak bytes
  *
  * A line of a file has the fields start, end, session, key, function, outcome, value and expected value,
  * separated by tabs. The generated history is described in tools/busy_history.h; its time and memory include
@@ -12,7 +13,8 @@
 #include <inttypes.h>
 
 #include "history/check.h"
-#include "tools/busy_history.h"
+#include "history/transactions/isolation.h"
+#include "tools/txn_store.h"
 #include "util/time.h"
 
 static const char *const verdicts[] = { "unjudged", "holds", "violated" };
@@ -59,12 +61,50 @@ static double peak_bytes(void)
 	return 1024 * kb;
 }
 
+/* Each transaction misses the append of the next one, and the last misses that of the first. */
+static void generate_ring(struct gn_history *h, uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		struct gn_op txn = { .end = 1, .function = GN_OP_TXN };
+
+		add_step(h, &txn,
+			 (struct gn_txn_step){ numbered_text(h, "", (i + 1) % n), .function = GN_OP_READ });
+		add_step(h, &txn,
+			 (struct gn_txn_step){ numbered_text(h, "", i), .value = text_id(h, "1"),
+					       .function = change_of(h->model) });
+		add_op(h, txn);
+	}
+}
+
+static void time_transactions(const char *model, const char *flaw, uint32_t n)
+{
+	struct gn_history h = { .model = strcmp(model, "list") ? GN_HISTORY_RW_REGISTER
+							       : GN_HISTORY_LIST_APPEND };
+	struct gn_txn_findings f;
+
+	if (!strcmp(flaw, "ring"))
+		generate_ring(&h, n);
+	else
+		generate_transactions(&h, (struct txn_store){ n, .flaws = 1u << index_of(flaw, flaw_names),
+							      .one_in = 20, .keys = 10, .writes_per_key = 32,
+							      .sessions = 20, .concurrency = 20,
+							      .unknown_one_in = 100, .seed = 1 });
+	const gn_time began = gn_now();
+
+	gn_transactions_check(&h, &f);
+	printf("%zu %.6f %.0f\n", f.n, (double)(gn_now() - began) / 1e9, peak_bytes());
+}
+
 int main(int argc, char **argv)
 {
 	struct gn_history h = { 0 };
 	struct gn_findings f;
 	const struct gn_finding *verdict = &f.of[GN_GUARANTEE_LINEARIZABLE];
 
+	if (argc == 5 && !strcmp(argv[1], "--transactions")) {
+		time_transactions(argv[2], argv[3], (uint32_t)atoi(argv[4]));
+		return 0;
+	}
 	if (argc == 5 && !strcmp(argv[1], "--generate")) {
 		const double bytes = peak_bytes();
 		const gn_time began = gn_now();

@@ -155,9 +155,25 @@ def growth():
                f"each; 10^7 {large[0]} in {large[1] / small[1]:.1f} times as long")
 
 
+def transactions():
+    def measure(model, flaw, n):
+        anomalies, seconds, peak = check(OURS, "--transactions", model, flaw, str(n))[0]
+        return seconds, int(peak) / 2**30, int(anomalies)
+
+    for model in "list", "register":
+        for flaw in "none", "snapshots", "fresh-reads", "lagging-replica", "ring":
+            seconds, gib, anomalies = sorted(measure(model, flaw, 10**6) for _ in range(3))[1]
+            target(seconds <= 3 and gib <= 1 and (anomalies == 0) == (flaw == "none"),
+                   f"{model}s, flaw {flaw}: 10^6 transactions in {seconds:.2f} s and {gib:.2f} GiB, "
+                   f"with {anomalies} anomalies")
+            if model == "list" and flaw == "none":
+                ratio = measure(model, flaw, 10**7)[0] / seconds
+                target(ratio <= 15, f"10^7 transactions take {ratio:.1f} times as long")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", choices=("published", "recorded", "growth"))
+    parser.add_argument("--only", choices=("published", "recorded", "growth", "transactions"))
     parser.add_argument("--data", type=Path, default=ROOT / "../shared/data/porcupine",
                         help="the directory test_data of Porcupine's repository")
     parser.add_argument("--seconds", default="20", help="Porcupine's time limit")
@@ -167,7 +183,7 @@ def main():
         work = Path(directory)
         work.chmod(0o755)
         porcupine = [work / "porcupine", "-seconds", args.seconds, "-megabytes", args.megabytes]
-        if args.only != "growth":
+        if args.only not in ("growth", "transactions"):
             subprocess.run(["go", "build", "-o", porcupine[0], "."], cwd=ROOT / "tests/interop/porcupine",
                            env={**os.environ, "CGO_ENABLED": "0"}, check=True)
         if args.only in (None, "published"):
@@ -177,6 +193,8 @@ def main():
                 recorded(fault, porcupine, work)
         if args.only in (None, "growth"):
             growth()
+        if args.only in (None, "transactions"):
+            transactions()
     return bool(missed)
 
 

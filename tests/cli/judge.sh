@@ -134,7 +134,8 @@ refused 'has no value' '{:process}'
 refused 'expected an entry' '42'
 refused 'has no "process"' '{:type :invoke, :f :read}'
 refused 'unknown type "okay"' "$(entries '0 okay read nil')"
-refused 'function "txn" cannot be judged' "$(entries '0 invoke txn [[:r 1 nil]]')"
+refused 'function "lock" cannot be judged' "$(entries '0 invoke lock nil')"
+refused 'both transactions and single operations' "$(entries '0 invoke txn [[:r 1 nil]]')"
 refused 'has not invoked' "$(entries '0 ok read 1')"
 refused 'before its previous one' "$(entries '0 invoke read nil' '0 invoke read nil' | paste -s)"
 refused 'another function or key' "$(entries '0 invoke read [1 nil]' '0 ok read [2 1]' | paste -s)"

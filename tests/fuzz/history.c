@@ -5,6 +5,7 @@
 
 #include "history/check.h"
 #include "history/files/jepsen.h"
+#include "history/transactions/isolation.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -22,9 +23,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	}
 	for (size_t i = 0; i < file.n; i++) {
-		GN_CLEANUP(gn_findings_done) struct gn_findings findings;
+		GN_CLEANUP(gn_findings_done) struct gn_findings findings = { 0 };
+		GN_CLEANUP(gn_txn_findings_done) struct gn_txn_findings anomalies = { 0 };
+		const struct gn_history *h = &file.histories[i].h;
 
-		gn_history_check(&file.histories[i].h, 100000, &findings);
+		if (gn_is_transactional(h->model))
+			gn_transactions_check(h, &anomalies);
+		else
+			gn_history_check(h, 100000, &findings);
+		for (size_t k = 0; k < anomalies.n; k++)
+			free(gn_txn_finding_text(h, &anomalies, &anomalies.all[k]));
 	}
 	return 0;
 }

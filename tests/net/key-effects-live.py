@@ -469,6 +469,15 @@ add("clients", "clients.", OPERATIONS % ("model", "@ history: ~k, final: {timeou
     model=("register, " + WRITE, "set, " + ADD))
 add("clients", "clients.", OPERATIONS % ("history GLOB '*l'", f"@ model: register, {READ}, {WRITE}"),
     history=("~k", "~l"))
+# This driver aborts each transaction, with its level as the error.
+ABORTS = (r"""driver: [sed, -uE, '/"ping"/s/,.*/,"type":"ok"}/; """
+          r"""s/,"op":"txn".*"isolation":("[^"]*").*/,"type":"abort","error":\1}/']""")
+LEVEL = ("sql: SELECT DISTINCT detail FROM client JOIN request ON id = client WHERE name GLOB :names\n"
+         "clients: {@ name: ~k, node: ~a, rate: 8, timeout: 60s, history: ~k, final: {timeout: 1ms}, %s}")
+add("clients", "clients.", LEVEL % ABORTS, isolation=("read-committed", "serializable"))
+add("alone", "checks.", "sql: SELECT title FROM grade\nclients: {name: ~k, node: ~a, rate: 8, audit: false, "
+    "final: {timeout: 1ms}, isolation: serializable, %s}\nchecks: {@ points: 1}" % ABORTS,
+    isolation=("read-committed", "serializable"))
 add("clients", "clients.", OPERATIONS % ("key", f"@ {REGISTER}{READ}, {WRITE}"), keys=(1, 2))
 FINAL = OPERATIONS % ("max(final) > 9, count(DISTINCT target)", f"{REGISTER}{READ}, {WRITE}, final: {{@ %s}}")
 add("clients", "clients.final.", FINAL % "timeout: 1ms", replicas="[~a, ~b]")

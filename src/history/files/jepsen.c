@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads a history file in one of Jepsen's formats (EDN, JSON or a log) into histories of registers or sets. A
- * file is a sequence of entries, each the invocation or the completion of an operation. */
+/* Reads a history file in one of Jepsen's formats (EDN, JSON or a log) into histories of registers, sets or
+ * transactions. A file is a sequence of entries, each the invocation or the completion of an operation. */
 #include "history/files/jepsen.h"
 
 #include <ctype.h>
@@ -39,6 +39,7 @@ static const struct function {
 	{ "append", .function = GN_OP_APPEND },
 	{ "add", .function = GN_OP_ADD },
 	{ "broadcast", .function = GN_OP_ADD },
+	{ "txn", .function = GN_OP_TXN },
 };
 
 struct entry {
@@ -177,7 +178,7 @@ static void split_key(struct reader *r, struct entry *e)
 {
 	const struct gn_edn *pair = e->of[VALUE];
 
-	if (e->of[KEY] || !is_pair(pair))
+	if (e->of[KEY] || e->function == GN_OP_TXN || !is_pair(pair))
 		return;
 	const struct gn_edn *second = gn_edn_next(pair + 1);
 	const bool is_read = e->function == GN_OP_READ;
@@ -240,11 +241,109 @@ static int read_members(struct reader *r, struct gn_history *h, const struct gn_
 	return gn_history_set_members(h, op, r->members, n) ? fail_memory(r) : 0;
 }
 
+/* ---- transactions ---- */
+
+/* Return the function of a step such as [:append 1 2], or GN_OP_TXN if @v is no step. */
+static enum gn_op_function function_of_step(const struct gn_edn *v)
+{
+	if (v->kind != GN_EDN_LIST || v->n != 3)
+		return GN_OP_TXN;
+	return gn_edn_is(v + 1, "r")	    ? GN_OP_READ
+	       : gn_edn_is(v + 1, "w")	    ? GN_OP_WRITE
+	       : gn_edn_is(v + 1, "append") ? GN_OP_APPEND
+					    : GN_OP_TXN;
+}
+
+static const struct gn_edn *value_of_step(const struct gn_edn *step)
+{
+	return gn_edn_next(step + 2);
+}
+
+static bool has_steps(const struct gn_edn *value)
+{
+	return value && value->kind == GN_EDN_LIST && value->n && function_of_step(value + 1) != GN_OP_TXN;
+}
+
+static int read_list(struct reader *r, struct gn_history *h, const struct gn_edn *list,
+		     struct gn_txn_step *ret)
+{
+	if (list->kind != GN_EDN_LIST && !gn_edn_is_nil(list))
+		return gn_fail(r->err, -EINVAL, "a read after \"append\" must return a list, such as [1 2]");
+	for (const struct gn_edn *v = list + 1; v < gn_edn_next(list); v = gn_edn_next(v)) {
+		uint32_t id;
+		const int failed = intern_value(r, h, v, &id);
+
+		if (failed || gn_history_add_element(h, ret, id))
+			return failed ?: fail_memory(r);
+	}
+	return 0;
+}
+
+static int read_step(struct reader *r, struct gn_history *h, const struct gn_edn *v, bool has_result,
+		     struct gn_txn_step *ret)
+{
+	const bool has_lists = h->model == GN_HISTORY_LIST_APPEND;
+
+	*ret = (struct gn_txn_step){ .function = (uint8_t)function_of_step(v) };
+	if (ret->function == GN_OP_TXN)
+		return gn_fail(r->err, -EINVAL,
+			       "expected a step such as [:r KEY nil], [:append KEY VALUE] or [:w KEY VALUE]");
+	if (ret->function == (has_lists ? GN_OP_WRITE : GN_OP_APPEND))
+		return gn_fail(r->err, -EINVAL,
+			       "the history has both lists and registers; divide it by model");
+	const int failed = intern(r, h, v + 2, &ret->key);
+
+	if (failed || (ret->function == GN_OP_READ && !has_result))
+		return failed;
+	return ret->function == GN_OP_READ && has_lists ? read_list(r, h, value_of_step(v), ret)
+							: intern_value(r, h, value_of_step(v), &ret->value);
+}
+
+static int fail_steps(struct reader *r, const struct gn_op *txn)
+{
+	return gn_fail(
+		r->err, -EINVAL,
+		"the steps differ from those that were invoked in line %u; repeat them, with the results"
+		" of the reads",
+		r->order.places[txn->start].line);
+}
+
+/* Take the steps of @txn from its invocation, or the results of its reads from its completion. */
+static int read_steps(struct reader *r, struct gn_history *h, const struct entry *e, struct gn_op *txn)
+{
+	const struct gn_edn *list = e->of[VALUE];
+	uint32_t i = txn->first_step;
+
+	if (!list || list->kind != GN_EDN_LIST)
+		return gn_fail(r->err, -EINVAL,
+			       "the value of a transaction must be a list of steps, such as [[:r 1 nil]]");
+	if (e->type == OK && list->n != txn->n_steps)
+		return fail_steps(r, txn);
+	for (const struct gn_edn *v = list + 1; v < gn_edn_next(list); v = gn_edn_next(v), i++) {
+		struct gn_txn_step step;
+		const int failed = read_step(r, h, v, e->type == OK, &step);
+
+		if (failed || (e->type == INVOKE && gn_history_add_step(h, txn, &step)))
+			return failed ?: fail_memory(r);
+		if (e->type == INVOKE)
+			continue;
+		if (step.function != h->steps[i].function || step.key != h->steps[i].key ||
+		    (step.function != GN_OP_READ && step.value != h->steps[i].value))
+			return fail_steps(r, txn);
+		h->steps[i] = step;
+	}
+	return 0;
+}
+
+/* ---- operations ---- */
+
 /* Take the arguments or the result of @op from @e. */
 static int read_value(struct reader *r, struct gn_history *h, const struct entry *e, struct gn_op *op)
 {
 	const struct gn_edn *value = e->of[VALUE];
 
+	if (e->function == GN_OP_TXN)
+		return read_steps(r, h, e, op);
 	if (e->is_delete && !gn_edn_is_nil(value))
 		return gn_fail(r->err, -EINVAL,
 			       "a delete has no value; give its key as [KEY nil], or in the field \"key\"");
@@ -264,8 +363,6 @@ static int read_value(struct reader *r, struct gn_history *h, const struct entry
 	return intern_value(r, h, value + 1, &op->expected)
 		       ?: intern_value(r, h, gn_edn_next(value + 1), &op->value);
 }
-
-/* ---- operations ---- */
 
 static int find_name(struct reader *r, const struct gn_edn *v, uint32_t *ret)
 {
@@ -310,6 +407,13 @@ static int read_labels(struct reader *r, struct gn_history *h, const struct entr
 				      : 0;
 }
 
+static const struct gn_edn *process_of(const struct entry *e)
+{
+	static const struct gn_edn none = { "nil", 3, .kind = GN_EDN_NIL };
+
+	return e->of[PROCESS] ?: &none;
+}
+
 static int invoke(struct reader *r, const struct entry *e, uint32_t process)
 {
 	struct gn_op op = { .start = (int64_t)r->order.n - 1,
@@ -322,7 +426,7 @@ static int invoke(struct reader *r, const struct entry *e, uint32_t process)
 		return gn_fail(r->err, -EINVAL,
 			       "process %.*s invokes an operation before its previous one is complete;"
 			       " give concurrent operations different processes",
-			       QUOTE(e->of[PROCESS]));
+			       QUOTE(process_of(e)));
 	if (r->n_ops++ == OPERATIONS_MAX)
 		return gn_fail(r->err, -EINVAL, "more than %d operations; divide the history by key",
 			       OPERATIONS_MAX);
@@ -333,7 +437,7 @@ static int invoke(struct reader *r, const struct entry *e, uint32_t process)
 	struct gn_history *h = &r->file->histories[history].h;
 	GN_CLEANUP(gn_free_p) char *session = gn_format("process %s", gn_history_text(&r->names, process));
 
-	if (!e->of[SESSION] && gn_history_intern(h, session, strlen(session), &op.session))
+	if (!e->of[SESSION] && process && gn_history_intern(h, session, strlen(session), &op.session))
 		return fail_memory(r);
 	failed = read_labels(r, h, e, &op) ?: read_value(r, h, e, &op);
 	if (e->function != GN_OP_READ)
@@ -364,20 +468,21 @@ static int complete(struct reader *r, const struct entry *e, uint32_t process)
 											: GN_OP_FAILED;
 	/* A delete may return anything, such as the number of keys that it has removed. */
 	const bool has_result =
-		e->type == OK && !e->is_delete && (e->function == GN_OP_READ || !gn_edn_is_nil(e->of[VALUE]));
+		e->type == OK && !e->is_delete &&
+		(e->function == GN_OP_READ || e->function == GN_OP_TXN || !gn_edn_is_nil(e->of[VALUE]));
 	const int invalid = read_labels(r, h, e, op) ?: has_result ? read_value(r, h, e, op) : 0;
 
 	if (!invalid && (e->function != op->function || history != pending.history ||
 			 (invoked.key && invoked.key != op->key)))
 		return gn_fail(r->err, -EINVAL,
 			       "process %.*s completes another function or key than it invoked in line %u",
-			       QUOTE(e->of[PROCESS]), r->order.places[op->start].line);
+			       QUOTE(process_of(e)), r->order.places[op->start].line);
 	if (!invalid && op->function != GN_OP_READ && invoked.value &&
 	    (invoked.value != op->value || invoked.expected != op->expected))
 		return gn_fail(r->err, -EINVAL,
 			       "the value differs from the one that process %.*s invoked in line %u;"
 			       " repeat that value or leave it out",
-			       QUOTE(e->of[PROCESS]), r->order.places[op->start].line);
+			       QUOTE(process_of(e)), r->order.places[op->start].line);
 	if (e->type == OK && e->function == GN_OP_READ)
 		note_key(r, pending.has_key || e->of[KEY], e->line);
 	return invalid;
@@ -394,6 +499,11 @@ static int take_operation(struct reader *r, struct entry *e)
 		return gn_fail(
 			r->err, -EINVAL,
 			"a set with deletes cannot be judged; make each member a register with its own key");
+	if ((e->function == GN_OP_TXN) != gn_is_transactional(r->model))
+		return gn_fail(
+			r->err, -EINVAL,
+			"the history has both transactions and single operations; make each operation a"
+			" transaction");
 	if (e->function != GN_OP_READ && (e->function == GN_OP_ADD) != (r->model == GN_HISTORY_SET))
 		return gn_fail(r->err, -EINVAL,
 			       "the history has operations on both registers and sets; divide it by model");
@@ -403,11 +513,31 @@ static int take_operation(struct reader *r, struct entry *e)
 		return gn_fail(
 			r->err, -EINVAL,
 			"process %.*s completes an operation that it has not invoked; an entry may be missing",
-			QUOTE(e->of[PROCESS]));
+			QUOTE(process_of(e)));
 	if (gn_entry_order_add(&r->order, &ordered, &r->named[process].clock))
 		return fail_memory(r);
 	split_key(r, e);
 	return e->type == INVOKE ? invoke(r, e, process) : complete(r, e, process);
+}
+
+static int take_model_of_steps(struct reader *r, const struct gn_edn *list)
+{
+	if (!gn_is_transactional(r->model))
+		r->model = GN_HISTORY_LIST_APPEND;
+	if (!has_steps(list))
+		return 0;
+	for (const struct gn_edn *v = list + 1; v < gn_edn_next(list); v = gn_edn_next(v)) {
+		const enum gn_op_function function = function_of_step(v);
+
+		if (function == GN_OP_READ && value_of_step(v)->kind == GN_EDN_SCALAR)
+			r->model = GN_HISTORY_RW_REGISTER;
+		if (function == GN_OP_READ || function == GN_OP_TXN)
+			continue;
+		r->model = function == GN_OP_WRITE ? GN_HISTORY_RW_REGISTER : GN_HISTORY_LIST_APPEND;
+		r->written = value_of_step(v)->is_quoted ? STRINGS : NUMBERS;
+		return 1;
+	}
+	return 0;
 }
 
 /* What a read means depends on what is written, so a first pass looks for a change. */
@@ -415,6 +545,8 @@ static int take_model(struct reader *r, struct entry *e)
 {
 	const struct gn_edn *value = e->of[VALUE];
 
+	if (e->function == GN_OP_TXN)
+		return take_model_of_steps(r, value);
 	if (e->function == GN_OP_READ || e->is_delete)
 		return 0;
 	r->model = e->function == GN_OP_ADD ? GN_HISTORY_SET : GN_HISTORY_REGISTER;
@@ -434,14 +566,18 @@ static int take_position(struct reader *r, struct entry *e)
 
 /* ---- entries ---- */
 
+/* Jepsen's tests give transactions any function, and Elle's examples have neither a function nor a process.
+ */
 static int take_entry(struct reader *r, struct entry *e)
 {
+	const bool is_txn = has_steps(e->of[VALUE]) ||
+			    (gn_is_transactional(r->model) && !gn_edn_is(e->of[TYPE], "invoke"));
 	const struct function *f = functions;
 
 	if (gn_edn_is(e->of[PROCESS], "nemesis"))
 		return 0;
 	for (enum field needed = PROCESS; needed <= FUNCTION; needed++)
-		if (gn_edn_is_nil(e->of[needed]))
+		if (gn_edn_is_nil(e->of[needed]) && (!is_txn || needed == TYPE))
 			return gn_fail(r->err, -EINVAL, "the entry has no \"%s\"; see gossipnet-history(5)",
 				       field_names[needed]);
 	while (e->type < TYPES && !gn_edn_is(e->of[TYPE], type_names[e->type]))
@@ -449,13 +585,14 @@ static int take_entry(struct reader *r, struct entry *e)
 	if (e->type == TYPES)
 		return gn_fail(r->err, -EINVAL, "unknown type \"%.*s\"; expected invoke, ok, fail or info",
 			       QUOTE(e->of[TYPE]));
-	while (f < functions + GN_ARRAY_LEN(functions) && !gn_edn_is(e->of[FUNCTION], f->name))
+	while (f < functions + GN_ARRAY_LEN(functions) &&
+	       !(is_txn ? f->function == GN_OP_TXN : gn_edn_is(e->of[FUNCTION], f->name)))
 		f++;
 	if (f == functions + GN_ARRAY_LEN(functions))
 		return gn_fail(
 			r->err, -EINVAL,
 			"the function \"%.*s\" cannot be judged; expected read, write, delete, cas or append on"
-			" registers, add and read on sets, or the process nemesis for faults",
+			" registers, add and read on sets, txn, or the process nemesis for faults",
 			QUOTE(e->of[FUNCTION]));
 	e->function = f->function;
 	e->is_final = f->is_final;

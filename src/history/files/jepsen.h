@@ -7,7 +7,7 @@
 
 #define GN_HISTORY_FILE_MAX ((size_t)1 << 30)
 
-/* All registers of a file are one history. Each set is a history of its own. */
+/* All registers of a file are one history, and so are its transactions. Each set is a history of its own. */
 struct gn_history_file {
 	struct gn_file_history {
 		struct gn_history h;

@@ -50,6 +50,11 @@ static const char *const witnesses[] = {
 	" FROM assertion, finding WHERE metric = 'assertion' AND " GN_VIOLATED_SQL
 	" ORDER BY assertion.rowid LIMIT 1",
 
+	"SELECT o.t_ns, until_ns, o.target, printf('T%d from %s: %s after %.1f ms%s', number, " GN_NAME_SQL("c.node") ","
+	" outcome, (until_ns - o.t_ns) / 1e6, '; ' || rtrim(w.text, '.')) FROM example AS e"
+	" JOIN witness_transaction AS w ON anomaly = e.id JOIN operation AS o ON o.rowid = operation"
+	" JOIN client AS c ON c.id = o.client",
+
 	"SELECT o.t_ns, until_ns, o.target, printf('%s%s%s from %s: %s after %.1f ms', iif(final, 'final ', ''), function,"
 	" iif(function = 'read' AND o.value LIKE '[%', ' of the set', ' of ' || ifnull(o.value, 'no value')),"
 	" " GN_NAME_SQL("c.node") ", outcome, (until_ns - o.t_ns) / 1e6) FROM example AS e JOIN witness ON anomaly = e.id"

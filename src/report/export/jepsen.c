@@ -66,12 +66,48 @@ static void put_members(const struct writer *w, const struct gn_op *read)
 	fputc(']', w->f);
 }
 
+/* Keys and values are numbers, unless the result was damaged. */
+static void put_number(const struct writer *w, const char *before, uint32_t id)
+{
+	const char *text = gn_history_text(w->h, id);
+
+	if (*text && !text[strspn(text, "0123456789")])
+		fprintf(w->f, "%s%s", before, text);
+	else
+		put_text(w, before, id);
+}
+
+static void put_steps(const struct writer *w, const struct gn_op *txn, bool has_result)
+{
+	fputc('[', w->f);
+	for (uint32_t i = 0; i < txn->n_steps; i++) {
+		const struct gn_txn_step *step = &w->h->steps[txn->first_step + i];
+		const bool is_read = step->function == GN_OP_READ;
+
+		fputs(i ? ", [" : "[", w->f);
+		put_keyword(w, is_read ? "r" : "append");
+		put_number(w, ", ", step->key);
+		if (is_read && has_result) {
+			fputs(", [", w->f);
+			for (uint32_t k = 0; k < step->n_elements; k++)
+				put_number(w, k ? ", " : "", w->h->elements[step->first_element + k]);
+			fputc(']', w->f);
+		} else {
+			put_number(w, ", ", is_read ? GN_NO_TEXT : step->value);
+		}
+		fputc(']', w->f);
+	}
+	fputc(']', w->f);
+}
+
 static void put_value(const struct writer *w, const struct gn_op *op, bool has_result)
 {
 	const uint32_t value = op->function != GN_OP_READ || has_result ? op->value : GN_NO_TEXT;
 	const bool is_cas = op->function == GN_OP_CAS;
 
-	if (w->h->model == GN_HISTORY_SET && op->function == GN_OP_READ && has_result) {
+	if (op->function == GN_OP_TXN) {
+		put_steps(w, op, has_result);
+	} else if (w->h->model == GN_HISTORY_SET && op->function == GN_OP_READ && has_result) {
 		put_members(w, op);
 	} else if (w->h->model == GN_HISTORY_SET) {
 		put_text(w, "", value);

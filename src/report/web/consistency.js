@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The outcome of each consistency property, and the choice of the witness that the timeline shows.
 
+import { cyclePicture } from "./cycle.js";
 import { choice, h, put, sanitize, userText } from "./dom.js";
 import { duration, moment, plural, sentence } from "./format.js";
 import { groups } from "./model.js";
@@ -16,6 +17,9 @@ const OUTCOMES = ["violated", "unjudged", "holds"], ROWS = 16;
 /** @type {Record<string, string>} what the count of a property counts, unless it counts values */
 const UNITS = { linearizable: "key", read_your_writes: "read", monotonic_reads: "read", no_stale_reads: "read" };
 
+/** Only the names of isolation levels have hyphens. @param {string} property */
+const isLevel = property => /serializable|-/.test(property);
+
 /** @param {string} name of a property or a kind of anomaly */
 const words = name => String(name).replace(/_/g, " ");
 
@@ -23,7 +27,7 @@ const words = name => String(name).replace(/_/g, " ");
 const outcomeCell = ({ property, outcome, count }) => outcome === "holds" ? h("span", { class: "holds" }, outcome)
 	: outcome !== "violated" ? "cannot be judged"
 		: h("strong", { class: "error" }, outcome,
-			property !== "converged" && `: ${plural(count, UNITS[property] || "value")}`);
+			property !== "converged" && `: ${plural(count, isLevel(property) ? "case" : UNITS[property] || "value")}`);
 
 /** @param {Run} run @param {Row} row of the table `consistency` */
 const evidenceCell = (run, { history, outcome, text, doubt }) => {
@@ -50,7 +54,8 @@ export const consistencyTable = run => {
 	run.watch(() => {
 		const skipped = run.hasSeveralHistories() ? 0 : 1;
 		const keyed = run.data.consistency.map(c =>
-			({ ...c, same: JSON.stringify([c.history, c.outcome, c.outcome === "violated" ? c.property : c.text]) }));
+			({ ...c, same: JSON.stringify([c.history, c.outcome, c.outcome === "violated" && !isLevel(c.property)
+				? c.property : c.text, c.count]) }));
 		const rows = [...groups(keyed, "same").values()]
 			.sort(([a], [b]) => OUTCOMES.indexOf(a.outcome) - OUTCOMES.indexOf(b.outcome))
 			.map(same => [userText(same[0].history), userText(same.map(c => words(c.property)).join(", ")),
@@ -72,8 +77,8 @@ const witnessName = (run, { history, kind, t_ns: t, staleness_ns: staleness }) =
  */
 export const witnessControls = plot => {
 	const { run } = plot, list = choice("Witness", id => run.chooseWitness(Number(id)));
-	const buttons = h("span", { class: "choice" }), text = h("p");
-	const element = h("div", { id: "witness" }, h("div", { class: "controls" }, list.element, buttons), text);
+	const buttons = h("span", { class: "choice" }), text = h("p"), picture = h("div");
+	const element = h("div", { id: "witness" }, h("div", { class: "controls" }, list.element, buttons), text, picture);
 	/** @param {Row[]} operations @param {number} room to leave on each side, as a multiple of their length */
 	const zoom = (operations, room) => {
 		const from = Math.min(...operations.map(o => o.t_ns));
@@ -101,6 +106,7 @@ export const witnessControls = plot => {
 			}, i + 1)));
 		put(text, userText(sentence(anomaly.text)), ".",
 			fault && h("span", {}, " The cause is “", userText(fault.title), `” at ${moment(fault.t_ns)}.`));
+		put(picture, cyclePicture(operations));
 		if (isNew && operations.length)
 			zoom(operations, 0.15);
 	});

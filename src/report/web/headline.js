@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The header of a run's report: its name, verdict and main results.
 
+import { cycleOfFinding } from "./cycle.js";
 import { h, put, sanitize, userText } from "./dom.js";
 import { sentence } from "./format.js";
 import { overview } from "./overview.js";
@@ -49,10 +50,10 @@ const shaperNote = ({ shaper, where, shaper_reason: reason, time }) =>
 /**
  * The failure that opens a report. If timing cannot explain it, the verdict is a note instead of a banner.
  * @param {import("./model.js").Row} finding @param {HTMLElement | false} banner @param {string} verdict
- * @param {HTMLElement} picture
+ * @param {(HTMLElement | false)[]} pictures
  */
-const lead = ({ text, repeats, proof }, banner, verdict, picture) => h("div", { id: "finding" },
-	h("p", { class: "verdict invalid" }, text), picture,
+const lead = ({ text, repeats, proof }, banner, verdict, pictures) => h("div", { id: "finding" },
+	h("p", { class: "verdict invalid" }, text), ...pictures,
 	repeats && h("p", {}, `Reproducibility: ${repeats}.`),
 	banner && proof ? h("p", { class: "note" }, sentence(verdict)) : banner);
 
@@ -81,7 +82,7 @@ export const headline = run => {
 				meta.protocol !== "none" && meta.protocol && ` · ${meta.protocol}`, ` · seed ${meta.seed} · `,
 				h("time", {}, String(meta.started_utc || "").replace("T", " ").replace("Z", " UTC"))),
 			h("h1", {}, userText(meta.name)),
-			...finding ? [lead(finding, banner, sentences[0], picture), others] : facts,
+			...finding ? [lead(finding, banner, sentences[0], [cycleOfFinding(run, finding), picture]), others] : facts,
 			lost && h("p", { class: "error", role: "alert" }, `Updates have stopped: ${lost}`),
 			...leftOut.map(s => h("p", { class: "note" }, s)));
 	});

@@ -2,6 +2,7 @@
 // The timeline's panels for wrong data: the operations of the chosen witness, and the staleness of the reads.
 
 import { sum } from "./clients.js";
+import { stepsOf } from "./cycle.js";
 import { h, sanitize, svg } from "./dom.js";
 import { count, duration, plural, shortDuration } from "./format.js";
 import { groups } from "./model.js";
@@ -36,9 +37,11 @@ const quoted = value => {
 };
 
 /** @param {Row} operation @param {Row} anomaly @param {string} [server] */
-const action = ({ function: what, value, expected, copies }, anomaly, server) => {
+const action = ({ function: what, value, expected, copies, number }, anomaly, server) => {
 	const where = server ? ` ${what === "read" ? "from" : "at"} ${clipped(server, 140)}` : "";
 
+	if (what === "txn")
+		return `T${number}${where}: ${stepsOf(value).join(", ")}`;
 	if (anomaly.key !== null)
 		return `${what} key ${anomaly.key}${where}: ${what === "cas" ? `${quoted(expected)} to ` : ""}${quoted(value)}`;
 	return what !== "read" ? `${what}${where}: ${quoted(value)}`

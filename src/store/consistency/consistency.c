@@ -4,6 +4,7 @@
  * The outcome is stored, so checks, the summary and hunts agree. */
 #include "store/schema.h"
 #include "store/consistency/evidence.h"
+#include "store/consistency/isolation.h"
 #include "store/consistency/suspects.h"
 #include "store/gaps.h"
 #include "topo/client.h"
@@ -288,8 +289,11 @@ static int write_history(struct writer *w, const char *name, int64_t *last_id, s
 			      (struct gn_gap){ GN_GAP_SEPARATE_STORES, GN_GAP_UNTIMED, GN_NONE,
 					       .subject = "the default history" },
 			      NULL);
-	gn_history_check(&s.p.h, GN_SEARCH_BUDGET, &s.f);
 	const struct gn_checked_history checked = { w->db, name, &s.p, &s.f, &w->faults };
+
+	if (gn_is_transactional(s.p.h.model))
+		return gn_derive_isolation(checked, last_id, err);
+	gn_history_check(&s.p.h, GN_SEARCH_BUDGET, &s.f);
 	const char *setup_error = gn_find_setup_error(&checked);
 
 	s.n = setup_error ? 0 : s.f.n_anomalies;

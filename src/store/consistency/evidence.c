@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/consistency/evidence.h"
 
+#include "history/checker.h"
 #include "store/consistency/suspects.h"
 #include "store/gaps.h"
 
-enum { FEW_OPERATIONS = 10 };
+enum { FEW_OPERATIONS = 10, FEW_CONFLICTS = 30 };
+
+#define UNREAD_KEY "key %s was written, but no replica answered its read at the end"
 
 static const char unconnected[] = "the history " GN_UNCONNECTED "; " GN_HISTORY_REMEDY;
 
@@ -87,6 +90,42 @@ static bool shares_data(const struct gn_checked_history *s)
 	return false;
 }
 
+/* Return whether the first list that was not empty had a value which the run had not begun to append. */
+static bool begins_with_data(const struct gn_history *h)
+{
+	GN_CLEANUP(gn_free_p) bool *is_appended = gn_alloc(h->n_texts + 1, sizeof(*is_appended));
+	const struct gn_txn_step *first = NULL;
+	int64_t read_at = INT64_MAX;
+
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
+		for (uint32_t i = op->first_step; op->end < read_at && i < op->first_step + op->n_steps;
+		     i++) {
+			if (!h->steps[i].n_elements)
+				continue;
+			first = &h->steps[i];
+			read_at = op->end;
+		}
+	}
+	for (const struct gn_op *op = h->ops; first && op < h->ops + h->n_ops; op++)
+		for (uint32_t i = op->first_step; i < op->first_step + op->n_steps; i++)
+			if (h->steps[i].function == GN_OP_APPEND && op->start <= read_at + 2 * h->clock_error)
+				is_appended[h->steps[i].value] = true;
+	for (uint32_t i = 0; first && !h->incomplete && i < first->n_elements; i++)
+		if (!is_appended[h->elements[first->first_element + i]])
+			return true;
+	return false;
+}
+
+/* gossipnet itself empties the table in PostgreSQL. */
+static const char *find_old_lists(const struct gn_checked_history *s)
+{
+	if (gn_db_number(s->db, "SELECT 1 FROM client WHERE history = ? AND kind = 'sql'",
+			 GN_ROW(gn_text(s->name))) ||
+	    !begins_with_data(&s->p->h))
+		return NULL;
+	return "a first read returned a value that this run had not appended; start the service without data";
+}
+
 const char *gn_find_setup_error(const struct gn_checked_history *s)
 {
 	const struct gn_history *h = &s->p->h;
@@ -96,8 +135,11 @@ const char *gn_find_setup_error(const struct gn_checked_history *s)
 	GN_CLEANUP(gn_free_p) const struct gn_op **first = gn_alloc(h->n_texts + 1, sizeof(*first));
 	bool any_read = false, any_written = false, is_proven = false;
 
-	if (s->p->stores == GN_MIXED_STORES && s->f->n_anomalies)
+	if (s->p->stores == GN_MIXED_STORES &&
+	    (s->f->n_anomalies || s->f->of[GN_GUARANTEE_STRICT_SERIALIZABLE].count))
 		return unconnected;
+	if (gn_is_transactional(h->model))
+		return find_old_lists(s);
 	if (shares_data(s))
 		return "a read returned a value of another history; put $KEY into the requests, or give the clients the same \"history\"";
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
@@ -130,6 +172,15 @@ const char *gn_find_setup_error(const struct gn_checked_history *s)
 			    : s->p->doubt ?: "no read returned a written value; check that the client reads what it writes";
 }
 
+/* A transaction counts as a read if it changes nothing. */
+static bool only_reads(const struct gn_history *h, const struct gn_op *op)
+{
+	for (uint32_t i = 0; op->function == GN_OP_TXN && i < op->n_steps; i++)
+		if (h->steps[op->first_step + i].function != GN_OP_READ)
+			return false;
+	return is_read(op) || op->function == GN_OP_TXN;
+}
+
 /* The reads, without the final ones, or the writes of a history. */
 struct activity {
 	size_t sent, answered;
@@ -142,7 +193,7 @@ static struct activity activity_of(const struct gn_past_history *p, bool reads)
 	struct activity a = { .first = INT64_MAX, .last = INT64_MIN };
 
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
-		if (is_read(op) != reads || p->sources[op - h->ops].is_audit)
+		if (only_reads(h, op) != reads || p->sources[op - h->ops].is_audit)
 			continue;
 		a.sent += !op->final;
 		if (op->outcome != GN_OP_OK && op->outcome != GN_OP_REJECTED)
@@ -154,13 +205,15 @@ static struct activity activity_of(const struct gn_past_history *p, bool reads)
 	return a;
 }
 
-static char *doubt_number(struct activity a, const char *what)
+static char *doubt_number(const struct gn_history *h, struct activity a, const char *what)
 {
+	const char *remedy = gn_is_transactional(h->model)
+				     ? "; raise the rate or the duration"
+				     : "; raise their \"weight\", the rate or the duration";
+
 	if (a.answered < FEW_OPERATIONS)
-		return gn_format(
-			"only %zu of the %d %s that are needed succeeded%s", a.answered, FEW_OPERATIONS, what,
-			a.sent < 2 * FEW_OPERATIONS ? "; raise their \"weight\", the rate or the duration"
-						    : "");
+		return gn_format("only %zu of the %d %s that are needed succeeded%s", a.answered,
+				 FEW_OPERATIONS, what, a.sent < 2 * FEW_OPERATIONS ? remedy : "");
 	return a.answered < a.sent / 10 ? gn_format("only %zu of %zu %s succeeded", a.answered, a.sent, what)
 					: NULL;
 }
@@ -168,7 +221,7 @@ static char *doubt_number(struct activity a, const char *what)
 static bool is_tried_during(const struct gn_history *h, const struct gn_recorded_fault *x, bool reads)
 {
 	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++)
-		if (is_read(op) == reads && !op->final && op->start <= x->end && op->end >= x->begin)
+		if (only_reads(h, op) == reads && !op->final && op->start <= x->end && op->end >= x->begin)
 			return true;
 	return false;
 }
@@ -179,7 +232,7 @@ static char *doubt_reads(const struct gn_checked_history *s, int64_t run_end)
 	const struct gn_history *h = &s->p->h;
 	const struct gn_recorded_faults *f = s->faults;
 	const struct activity reads = activity_of(s->p, true);
-	char *few = doubt_number(reads, "reads");
+	char *few = doubt_number(h, reads, "reads");
 
 	for (const struct gn_recorded_fault *x = f->all; !few && x < f->all + f->n; x++) {
 		const bool is_long = GN_MIN(x->end, run_end) - x->begin >= (int64_t)GN_SEC;
@@ -199,7 +252,8 @@ static char *doubt_writes(const struct gn_checked_history *s)
 {
 	const struct activity writes = activity_of(s->p, false);
 
-	return doubt_number(writes, "writes") ?: gn_strdup(gn_why_unexposed(s->faults, writes.first));
+	return doubt_number(&s->p->h, writes, "writes")
+		       ?: gn_strdup(gn_why_unexposed(s->faults, writes.first));
 }
 
 /* A function or a key that never works was not tested, however well the others do. It counts once the others'
@@ -236,6 +290,102 @@ static char *doubt_parts(const struct gn_history *h)
 	return NULL;
 }
 
+/* Return for each transaction whether it committed, and began and ended while another that committed was
+ * using one of its keys, and one of the two changed that key. The transactions in the queue of a driver also
+ * overlap, but none overtakes another. The caller frees the array. */
+static bool *find_contended(const struct gn_past_history *p)
+{
+	const struct gn_history *h = &p->h;
+	struct gn_ranked *pairs = gn_alloc(h->n_ops, sizeof(*pairs));
+	/* By key, until when it is in use: for reads, and for changes. */
+	GN_CLEANUP(gn_free_p) int64_t(*busy)[2] = gn_alloc(h->n_texts + 1, sizeof(*busy));
+	bool *is_contended = gn_alloc(h->n_ops, sizeof(*is_contended));
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < h->n_ops; i++)
+		if (h->ops[i].outcome == GN_OP_OK && !h->ops[i].final && !p->sources[i].is_audit)
+			pairs[n++] = (struct gn_ranked){ h->ops[i].start, i };
+	GN_CLEANUP(gn_free_p) uint32_t *by_start = gn_sort_ranked(pairs, n);
+
+	for (const uint32_t *i = by_start; i < by_start + n; i++) {
+		const struct gn_op *op = &h->ops[*i];
+		const struct gn_txn_step *first = &h->steps[op->first_step], *end = first + op->n_steps;
+
+		for (const struct gn_txn_step *step = first; step < end; step++)
+			is_contended[*i] |= op->end + 2 * h->clock_error <
+					    GN_MAX(busy[step->key][1],
+						   step->function == GN_OP_READ ? 0 : busy[step->key][0]);
+		for (const struct gn_txn_step *step = first; step < end; step++) {
+			int64_t *until = &busy[step->key][step->function != GN_OP_READ];
+
+			*until = GN_MAX(*until, op->end);
+		}
+	}
+	return is_contended;
+}
+
+struct commits {
+	size_t writers, contended;
+};
+
+/* Count among the committed transactions that began in a period. */
+static struct commits count_commits(const struct gn_history *h, const bool *is_contended, int64_t from,
+				    int64_t to)
+{
+	struct commits n = { 0 };
+
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++) {
+		if (op->start < from || op->start > to)
+			continue;
+		n.writers += op->outcome == GN_OP_OK && !only_reads(h, op);
+		n.contended += is_contended[op - h->ops];
+	}
+	return n;
+}
+
+/* Transactions that run one after another keep every level, whatever the database does. A service may refuse
+ * transactions during a fault, but those that it commits then must meet each other too. */
+static char *doubt_contention(const struct gn_checked_history *s)
+{
+	static const char remedy[] =
+		"raise the rate or the duration, lower \"keys\", or run more of them at once";
+	GN_CLEANUP(gn_free_p) bool *is_contended = find_contended(s->p);
+	const struct gn_history *h = &s->p->h;
+	struct commits n = count_commits(h, is_contended, INT64_MIN, INT64_MAX);
+
+	if (n.contended < FEW_CONFLICTS)
+		return gn_format("only %zu committed transactions overlapped on a key, and %d are needed; %s",
+				 n.contended, FEW_CONFLICTS, remedy);
+	for (const struct gn_recorded_fault *x = s->faults->all; x < s->faults->all + s->faults->n; x++) {
+		n = count_commits(h, is_contended, x->begin, x->end);
+		if (n.writers >= 3 * FEW_CONFLICTS && !n.contended)
+			return gn_format("no committed transactions overlapped on a key during \"%s\"; %s",
+					 x->title, remedy);
+		if (!count_commits(h, is_contended, x->begin, INT64_MAX).contended)
+			return gn_format(
+				"no committed transactions overlapped on a key after the start of \"%s\"",
+				x->title);
+	}
+	return NULL;
+}
+
+/* The transactions have turned to other lists, so only a final read can show that an old one has lost a
+ * value. */
+static char *doubt_final_lists(const struct gn_history *h)
+{
+	GN_CLEANUP(gn_free_p) bool *is_known = gn_alloc(h->n_texts + 1, sizeof(*is_known));
+
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++)
+		if (op->final && op->outcome == GN_OP_OK && op->n_steps)
+			is_known[h->steps[op->first_step].key] = true;
+	for (const struct gn_op *op = h->ops; op < h->ops + h->n_ops; op++)
+		for (uint32_t i = op->first_step; op->outcome == GN_OP_OK && i < op->first_step + op->n_steps;
+		     i++)
+			if (h->steps[i].function == GN_OP_APPEND && !is_known[h->steps[i].key])
+				return gn_format(UNREAD_KEY, gn_history_text(h, h->steps[i].key));
+	return NULL;
+}
+
 /* A store that answers with errors for the registers that it has lost shows no anomaly. */
 static char *doubt_final_state(const struct gn_history *h)
 {
@@ -248,30 +398,29 @@ static char *doubt_final_state(const struct gn_history *h)
 	}
 	for (const struct gn_op *op = h->ops; was_tried && op < h->ops + h->n_ops; op++)
 		if (op->key && !is_read(op) && op->outcome == GN_OP_OK && !is_known[op->key])
-			return gn_format("key %s was written, but no replica answered its read at the end",
-					 gn_history_text(h, op->key));
+			return gn_format(UNREAD_KEY, gn_history_text(h, op->key));
 	return NULL;
 }
 
 /*
  * The early rounds of the final reads are not in the history. Return why they cast doubt on the property @p
- * of registers, or NULL: a replica returned another value before it returned one that had been acknowledged.
- * A lag of less than a second leaves a limit on the staleness alone.
+ * of registers or lists, or NULL: a replica returned another value before it returned one that had been
+ * acknowledged. A lag of less than a second leaves a limit on the staleness alone.
  */
 static const char *doubt_early_rounds(const struct gn_checked_history *s, enum gn_guarantee p)
 {
 	static const char lag[] =
-		"WITH own AS (SELECT o.* FROM operation AS o JOIN client ON id = client WHERE history = ?1 AND outcome = 'ok'),"
-		" reads AS (SELECT target, key, value, t_ns, last_value(value) OVER same AS last, min(t_ns) OVER same AS began"
+		"WITH own AS (SELECT target, value, t_ns, function, final, ifnull(key, substr(value, 1, instr(value, ',['))) AS key"
+		"  FROM operation JOIN client ON id = client WHERE history = ?1 AND outcome = 'ok'),"
+		" reads AS (SELECT target, key, value, t_ns, function, last_value(value) OVER same AS last, min(t_ns) OVER same AS began"
 		"  FROM own WHERE final WINDOW same AS (PARTITION BY target, key ORDER BY t_ns"
 		"  ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING))"
 		" SELECT 1 FROM reads WHERE value IS NOT last AND t_ns - began >= ?2"
-		" AND last IN (SELECT value FROM own WHERE function != 'read') LIMIT 1";
+		" AND (function = 'txn' OR last IN (SELECT value FROM own WHERE function != 'read')) LIMIT 1";
+	const bool is_real_time = p == GN_GUARANTEE_LINEARIZABLE || p >= GN_GUARANTEE_STRONG_SNAPSHOT;
 
-	if (s->p->h.model != GN_HISTORY_REGISTER ||
-	    (p != GN_GUARANTEE_LINEARIZABLE && p != GN_GUARANTEE_NO_STALE_READS) ||
-	    !gn_db_number(s->db, lag,
-			  GN_ROW(gn_text(s->name), gn_integer(p == GN_GUARANTEE_LINEARIZABLE ? 0 : GN_SEC))))
+	if (s->p->h.model == GN_HISTORY_SET || (!is_real_time && p != GN_GUARANTEE_NO_STALE_READS) ||
+	    !gn_db_number(s->db, lag, GN_ROW(gn_text(s->name), gn_integer(is_real_time ? 0 : GN_SEC))))
 		return NULL;
 	return "a replica returned an old value in an early round of the final reads; let the clients read from it"
 	       " with \"spread\", or leave it out of \"replicas\" in final";
@@ -310,7 +459,9 @@ int gn_judge_guarantees(const struct gn_checked_history *s, const char *setup_er
 	int r = gn_run_observed(s->db, &end, err);
 	GN_CLEANUP(gn_free_p) char *reads = doubt_reads(s, end);
 	GN_CLEANUP(gn_free_p) char *writes = doubt_writes(s);
-	GN_CLEANUP(gn_free_p) char *parts = doubt_parts(&s->p->h) ?: doubt_final_state(&s->p->h);
+	GN_CLEANUP(gn_free_p) char *parts = gn_is_transactional(s->p->h.model) ? doubt_contention(s) : doubt_parts(&s->p->h) ?: doubt_final_state(&s->p->h);
+	GN_CLEANUP(gn_free_p)
+	char *lists = gn_is_transactional(s->p->h.model) ? doubt_final_lists(&s->p->h) : NULL;
 
 	for (enum gn_guarantee p = 0; !r && p < GN_N_GUARANTEES; p++) {
 		const struct gn_finding *of = &s->f->of[p];
@@ -323,7 +474,7 @@ int gn_judge_guarantees(const struct gn_checked_history *s, const char *setup_er
 		if (!doubt && p == GN_GUARANTEE_CONVERGED && s->p->stores == GN_SEPARATED_STORES)
 			doubt = unconnected;
 		if (!doubt && gn_guarantees[p].needs_final_reads)
-			doubt = s->p->unread;
+			doubt = s->p->unread ?: lists;
 		if (!doubt)
 			doubt = !violated	     ? of->text
 				: s->p->h.incomplete ? "some operations were not recorded"

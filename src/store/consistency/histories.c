@@ -132,6 +132,36 @@ static bool read_members(struct loader *l, const char *text, struct gn_op *read)
 	return array.text && *array.text == '[';
 }
 
+static uint32_t intern_span(struct loader *l, struct gn_json_span s)
+{
+	return intern(l, s.text, s.n);
+}
+
+/* Take the steps of a transaction from the JSON array @text. A damaged step counts as a lost record. */
+static void read_steps(struct loader *l, const char *text, struct gn_op *txn)
+{
+	const struct gn_json_span array = gn_json_span_of(text, strlen(text));
+
+	l->h->incomplete |= !array.text;
+	for (struct gn_json_span item = { 0 }; gn_json_span_next(array, &item);) {
+		struct gn_json_span part = { 0 }, key = { 0 };
+		const bool is_read = gn_json_span_next(item, &part) && gn_json_span_equals(part, "r");
+
+		if (gn_json_span_next(item, &part))
+			key = part;
+		if (!key.text || !gn_json_span_next(item, &part)) {
+			l->h->incomplete = true;
+			continue;
+		}
+		struct gn_txn_step step = { intern_span(l, key), .value = is_read ? 0 : intern_span(l, part),
+					    .function = is_read ? GN_OP_READ : GN_OP_APPEND };
+
+		for (struct gn_json_span value = { 0 }; is_read && gn_json_span_next(part, &value);)
+			l->out_of_memory |= gn_history_add_element(l->h, &step, intern_span(l, value)) != 0;
+		l->out_of_memory |= gn_history_add_step(l->h, txn, &step) != 0;
+	}
+}
+
 /* ---- rows ---- */
 
 /* The times of every machine but the coordinator's were converted by estimates, which change during the run.
@@ -150,7 +180,7 @@ static int read_overview(sqlite3 *db, struct gn_row name, struct gn_past_history
 	int r = 0;
 
 	GN_EACH_ROW (q, db, overview, name, r, err) {
-		for (enum gn_history_model m = 0; m < GN_N_MODELS; m++)
+		for (enum gn_history_model m = 0; m <= GN_HISTORY_LIST_APPEND; m++)
 			if (!strcmp(gn_models[m].name, gn_db_string(q, 0)))
 				p->h.model = m;
 		p->h.incomplete = sqlite3_column_int(q, 1);
@@ -182,14 +212,15 @@ static int read_names(sqlite3 *db, struct gn_row name, struct loader *l, struct 
 	return r;
 }
 
-/* A store is all that packets connect to the targets of a client that both reads and writes. The last column
- * says whether a group of nodes spans several stores, or a target belongs to none. */
+/* A store is all that packets connect to the targets of a client that both reads and writes. A transaction
+ * does both, and its column `reads` is NULL. The last column says whether a group of nodes spans several
+ * stores, or a target belongs to none. */
 static const char stores[] =
-	"WITH RECURSIVE used AS (SELECT DISTINCT name, target, function = 'read' AS reads FROM operation"
+	"WITH RECURSIVE used AS (SELECT DISTINCT name, target, nullif(function, 'txn') = 'read' AS reads FROM operation"
 	"  JOIN client ON id = client WHERE history = ?1 AND NOT final),"
 	" edge(a, b) AS (SELECT src, dst FROM traffic UNION SELECT dst, src FROM traffic"
 	"  UNION SELECT a.target, b.target FROM used AS a JOIN used AS b USING (name)),"
-	" reached(name, node) AS (SELECT name, min(target) FROM used GROUP BY name HAVING count(DISTINCT reads) = 2"
+	" reached(name, node) AS (SELECT name, min(target) FROM used GROUP BY name HAVING count(DISTINCT reads) != 1"
 	"  UNION SELECT name, b FROM reached JOIN edge ON a = node"
 	"  WHERE b NOT IN (SELECT node FROM client EXCEPT SELECT target FROM used)),"
 	" store AS (SELECT node, grp, min(reached.name) AS name FROM reached JOIN node ON id = node GROUP BY node)"
@@ -208,7 +239,7 @@ static void find_stores(sqlite3 *db, struct gn_row name, struct loader *l)
 	GN_EACH_OPTIONAL_ROW (q, db, stores, name) {
 		const uint64_t node = (uint64_t)sqlite3_column_int64(q, 0);
 
-		l->p->stores = sqlite3_column_int(q, 2) || l->h->model == GN_HISTORY_SET
+		l->p->stores = sqlite3_column_int(q, 2) || l->h->model != GN_HISTORY_REGISTER
 				       ? GN_MIXED_STORES
 				       : GN_SEPARATED_STORES;
 		if (l->p->stores == GN_SEPARATED_STORES && node < l->n_replicas)
@@ -239,12 +270,14 @@ static void add_operation(struct loader *l, sqlite3_stmt *q)
 	const size_t target = node < l->n_replicas ? node : 0;
 	const char function = *gn_db_string(q, FUNCTION), outcome = *gn_db_string(q, OUTCOME);
 	const bool is_set = l->h->model == GN_HISTORY_SET, is_audit = sqlite3_column_int(q, IS_AUDIT);
+	const bool is_txn = gn_is_transactional(l->h->model);
 	struct gn_op op = {
 		.start = gn_time_column(q, START),
 		.end = gn_time_column(q, END),
 		.replica = l->replicas[target].name,
 		.final = (uint16_t)sqlite3_column_int(q, FINAL),
-		.function = function == 'r'   ? GN_OP_READ
+		.function = is_txn	      ? GN_OP_TXN
+			    : function == 'r' ? GN_OP_READ
 			    : is_set	      ? GN_OP_ADD
 			    : function == 'c' ? GN_OP_CAS
 					      : GN_OP_WRITE,
@@ -258,11 +291,15 @@ static void add_operation(struct loader *l, sqlite3_stmt *q)
 		return;
 	/* The guarantees of the client's session do not extend to the targets that its audit visits. */
 	op.session = is_audit ? intern_owned(l, "the audit", op.replica) : l->sessions[client];
-	if (!is_set) {
+	if (is_txn && op.final)
+		op.session = intern_owned(l, "the final read", op.replica);
+	if (!is_set && !is_txn) {
 		op.key = intern_owned(l, gn_db_string(q, KEY), l->replicas[target].store);
 		op.expected = op.function == GN_OP_CAS ? intern_column(l, q, EXPECTED) : GN_NO_TEXT;
 	}
-	if (!is_set || op.function == GN_OP_ADD)
+	if (is_txn)
+		read_steps(l, gn_db_string(q, VALUE), &op);
+	else if (!is_set || op.function == GN_OP_ADD)
 		op.value = intern_column(l, q, VALUE);
 	else if (op.outcome == GN_OP_OK && !read_members(l, gn_db_string(q, VALUE), &op))
 		op.outcome = GN_OP_FAILED;

@@ -32,5 +32,5 @@ struct gn_past_history {
 int gn_past_history_read(sqlite3 *db, const char *name, struct gn_past_history *ret, struct gn_err *err);
 void gn_past_history_done(struct gn_past_history *p);
 
-/* Insert the rows of the tables consistency, anomaly, witness and read_impact. */
+/* Insert the rows of the tables consistency, anomaly, witness, witness_transaction and read_impact. */
 int gn_derive_consistency(sqlite3 *db, struct gn_err *err);

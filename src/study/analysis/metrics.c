@@ -29,6 +29,7 @@ const char *const gn_metric_groups[GN_METRIC_GROUPS] = {
 		"Reads that returned an outdated result, and the longest time for which one had been out of date; registers "
 		"that were not linearizable; and reads that broke the guarantees of a session:",
 	[GN_GROUP_VALUES] = "Keys on which the replicas differed at the end, and values that were wrong:",
+	[GN_GROUP_ISOLATION] = "Anomalies of transactions, by the isolation level that they rule out:",
 	[GN_GROUP_TRAFFIC] =
 		"Traffic that a node sends during the run; the most datagrams that one node sends unprompted "
 		"in a round (fan-out), and the most that one node receives (in-degree):",

@@ -82,7 +82,19 @@ const char *gn_comparison_value_text(char out[GN_NUMBER_MAX], bool is_time, doub
 	return out;
 }
 
-static void print_row(FILE *f, const struct gn_comparison *c, int quantity)
+/* Return the width of the first two columns together. */
+static int title_width(const struct gn_comparison *c)
+{
+	struct gn_comparison_row row;
+	int width = 30;
+
+	for (int i = 0; i < GN_METRICS; i++)
+		if (gn_comparison_row(c, i, &row))
+			width = GN_MAX(width, (int)(strlen(row.title) + strlen("20, 20")));
+	return width;
+}
+
+static void print_row(FILE *f, const struct gn_comparison *c, int quantity, int width)
 {
 	struct gn_comparison_row row;
 	char left[GN_NUMBER_MAX], right[GN_NUMBER_MAX], sizes[48];
@@ -90,7 +102,7 @@ static void print_row(FILE *f, const struct gn_comparison *c, int quantity)
 	if (!gn_comparison_row(c, quantity, &row))
 		return;
 	snprintf(sizes, sizeof(sizes), "%zu, %zu", row.n_a, row.n_b);
-	fprintf(f, "%s  %*s  ", row.title, 30 - (int)strlen(row.title), sizes);
+	fprintf(f, "%s  %*s  ", row.title, width - (int)strlen(row.title), sizes);
 	if (row.n_a && row.n_b)
 		fprintf(f, "%9s  %9s  %5.3f  %8.3g  ", gn_comparison_value_text(left, row.is_time, row.a),
 			gn_comparison_value_text(right, row.is_time, row.b), row.d, row.p);
@@ -154,12 +166,14 @@ void gn_comparison_print_notes(const struct gn_comparison *c, FILE *f)
 
 void gn_comparison_print(const struct gn_comparison *c, FILE *f)
 {
+	const int width = title_width(c);
+
 	print_side(f, &c->sides[0], 'A');
 	print_side(f, &c->sides[1], 'B');
 	warn_different_settings(f, c->sides);
-	fprintf(f, "\n%-18s  %12s  %9s  %9s  %5s  %8s\n", "", "values", "median A", "median B", "D", "p");
+	fprintf(f, "\n  %*s  %9s  %9s  %5s  %8s\n", width, "values", "median A", "median B", "D", "p");
 	for (int i = 0; i < GN_METRICS; i++)
-		print_row(f, c, i);
+		print_row(f, c, i, width);
 	fputc('\n', f);
 	gn_comparison_print_notes(c, f);
 }

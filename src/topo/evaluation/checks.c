@@ -137,6 +137,22 @@ static void check_subject(struct draft *d, bool of_state)
 		fail_check(d, &d->raw->client, "is not a client", "use the name of an entry of clients");
 }
 
+/* @lack: the usual error and remedy. */
+static void report_lack(struct draft *d, const struct gn_field *key, enum gn_prerequisite needs,
+			const char *const *lack)
+{
+	const struct gn_topology *t = &d->p->t;
+
+	if (needs != GN_WITH_LEADER && gn_topology_has(t, GN_WITH_LIST_APPEND, d->check->subject))
+		fail_check(d, key, "does not apply to transactions", "use the check isolation");
+	else if (needs == GN_WITH_VERIFY && gn_topology_has(t, GN_WITH_REGISTER, d->check->subject))
+		fail_check(
+			d, key, lack[0],
+			"a register overwrites its values, so use \"model: set\" or the check linearizable");
+	else
+		fail_check(d, key, lack[0], lack[1]);
+}
+
 /* A check that would have nothing to measure is refused. */
 static const char *plan_bound(struct draft *d)
 {
@@ -155,6 +171,8 @@ static const char *plan_bound(struct draft *d)
 
 	if (d->raw->kind.at && gn_has_word(c->kind->keys, "kind"))
 		c->kind = &gn_anomaly_checks[d->raw->kind.number];
+	if (d->key->type == GN_TYPE_CHOICE)
+		c->kind = &gn_anomaly_checks[gn_guarantee_of_level(d->value->number)];
 	const bool of_state = gn_has_word(c->kind->keys, "state");
 	const enum gn_prerequisite any = of_state ? GN_WITH_STATE : GN_WITH_CLIENT, needs = c->kind->needs;
 	const struct gn_field *subject = of_state ? &d->raw->state : &d->raw->client;
@@ -164,9 +182,9 @@ static const char *plan_bound(struct draft *d)
 	char percentile[24] = "";
 
 	c->subject = subject->at ? subject->text : NULL;
-	if (d->key->type != GN_TYPE_BOOL)
+	if (d->key->type != GN_TYPE_BOOL && d->key->type != GN_TYPE_CHOICE)
 		c->bound = (double)d->value->number / (d->key->type == GN_TYPE_PERCENT ? 1e6 : 1);
-	else if (!d->value->number)
+	else if (d->key->type == GN_TYPE_BOOL && !d->value->number)
 		gn_value_error(d->p, d->value->at,
 			       "\"%s: false\" asserts nothing; use true, or remove the check", d->key->name);
 	if (gn_has_word(c->kind->keys, "percentile")) {
@@ -178,11 +196,7 @@ static const char *plan_bound(struct draft *d)
 	else
 		check_subject(d, of_state);
 	if (!c->failure_reason && !gn_topology_has(&d->p->t, needs, c->subject))
-		fail_check(
-			d, &key, lack[0],
-			needs == GN_WITH_VERIFY && gn_topology_has(&d->p->t, GN_WITH_REGISTER, c->subject)
-				? "a register overwrites its values, so use \"model: set\" or the check linearizable"
-				: lack[1]);
+		report_lack(d, &key, needs, lack);
 	if (c->kind->if_zero && !c->bound)
 		return c->kind->if_zero;
 	return gn_arena_format(&d->p->arena, "%s%s at most %s", c->kind->phrase, percentile,

@@ -16,6 +16,8 @@ static bool provides(const struct gn_topology *t, const struct gn_client_plan *c
 {
 	const struct gn_consistency_model *model = c->workload.model;
 
+	if (model && model->has_transactions)
+		return what == GN_WITH_CLIENT || model == gn_prerequisite_model(what);
 	for (uint32_t i = 0; what == GN_WITH_REPLICAS && i < t->n_clients; i++)
 		if (t->clients[i].workload.n_replicas > 1 && gn_share_history(c, &t->clients[i]))
 			return true;

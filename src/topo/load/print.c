@@ -518,6 +518,7 @@ static void print_exchange(const struct gn_exchange_plan *x, FILE *f)
 	print_text(f, gn_client_kinds[x->kind].name, x->text);
 	if (x->database)
 		fprintf(f, " at %s:%u connections %u", x->host, x->database->port, x->database->connections);
+	print_text(f, "isolation", x->isolation);
 	print_text(f, "method", x->method);
 	for (gn_strv header = x->headers; *header; header++)
 		print_text(f, "header", *header);

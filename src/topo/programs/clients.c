@@ -13,6 +13,9 @@
 
 enum { REQUESTS_MAX = 100000000 };
 
+/* The defaults of transactions, and after how many for each list they turn to new lists. */
+enum { TRANSACTION_RATE = 100, LISTS = 5, TRANSACTIONS_PER_LIST = 20 };
+
 struct draft {
 	struct gn_planning *p;
 	const struct gn_raw_client *raw;
@@ -138,6 +141,8 @@ static void plan_times(struct draft *d)
 			     "the keys \"rate\" and \"every\" exclude each other; remove one of them");
 	c->interval = raw->every.at ? raw->every.number
 				    : (GN_SEC * GN_DECIMAL_ONE + raw->rate.number - 1) / raw->rate.number;
+	if (gn_has_transactions(c) && !raw->rate.at && !raw->every.at)
+		c->interval = GN_SEC / TRANSACTION_RATE;
 	c->timeout = raw->timeout.number;
 	c->stall = raw->stall.number;
 	c->start = raw->start.number;
@@ -216,9 +221,14 @@ static void connect_statement(struct draft *d, struct gn_exchange_plan *ret)
 
 	if (written->bad)
 		return;
-	if (!*database)
-		*database =
-			gn_exchange_planners[ret->kind]->connect(d->p, written->items, "TARGET TARGET_IP");
+	if (!*database) {
+		const struct gn_raw_database *raw = written->items;
+
+		*database = gn_exchange_planners[ret->kind]->connect(d->p, raw, "TARGET TARGET_IP");
+		if (raw->setup_timeout.at && !raw->setup.at && !gn_has_transactions(d->c))
+			gn_yaml_warn(d->p->reader, raw->setup_timeout.at->key_loc,
+				     "setup_timeout has no effect without the key \"setup\"; remove it");
+	}
 	ret->database = *database;
 	ret->host = ret->database->host;
 	ret->server = ret->database->server;
@@ -353,9 +363,8 @@ static void refuse_other_models(struct draft *d, const struct gn_consistency_mod
 		while (m < GN_N_MODELS && !gn_has_word(gn_models[m].keys, k->name))
 			m++;
 		if (y && m < GN_N_MODELS && !gn_has_word(own->keys, k->name))
-			gn_key_error(d->p, y,
-				     "the key \"%s\" needs \"model: %s\"; a %s has the operations %s",
-				     k->name, gn_models[m].name, own->name, own->operations);
+			gn_key_error(d->p, y, "the key \"%s\" needs \"model: %s\"; %s", k->name,
+				     gn_models[m].name, own->operations);
 	}
 }
 
@@ -475,6 +484,43 @@ static void weigh_set(struct draft *d)
 			(uint32_t)GN_MAX(GN_SEC / d->c->interval, 10u) - 1;
 }
 
+/* A transaction that only reads counts as a read, and any other as a write. */
+static void plan_transactions(struct draft *d)
+{
+	static const struct gn_raw_exchange none;
+	const struct gn_raw_client *raw = d->raw;
+	struct gn_workload_plan *w = &d->c->workload;
+	struct gn_exchange_plan *x = &d->c->exchange;
+
+	gn_planning_exchange(d->p, &none, "", x);
+	if (raw->exchange.of[GN_EXCHANGE_DRIVER].at) {
+		plan_driver(d, &none, x);
+	} else if (!raw->isolation.at) {
+		gn_key_error(
+			d->p, raw->model.at,
+			"transactions need the key \"isolation\" for PostgreSQL, or \"driver\" for another database");
+	} else {
+		x->kind = GN_EXCHANGE_SQL;
+		x->text = "transactions";
+		x->is_atomic = true;
+		connect_statement(d, x);
+		if (x->database)
+			gn_planning_lists_table(d->p, d->c->databases[x->kind]);
+		check_variables(d, x, raw->isolation.at);
+	}
+	x->operation = "txn";
+	if (raw->isolation.at) {
+		char *level = gn_arena_format(&d->p->arena, "%s", raw->isolation.text);
+
+		if (strchr(level, '-'))
+			*strchr(level, '-') = ' ';
+		x->isolation = level;
+	}
+	w->keys = raw->keys.at ? w->keys : LISTS;
+	w->operations[GN_OP_READ] = (struct gn_operation_plan){ *x, .weight = 1 };
+	w->operations[GN_OP_WRITE] = (struct gn_operation_plan){ *x, .weight = 3 };
+}
+
 #define KEY_OF_KIND(id, key, ...) key " "
 
 static void plan_workload(struct draft *d)
@@ -483,19 +529,22 @@ static void plan_workload(struct draft *d)
 	struct gn_workload_plan *w = &d->c->workload;
 	const size_t before = gn_diag_count(d->p->diag);
 
-	w->model = &gn_models[raw->model.number];
-	w->history = raw->history.at ? raw->history.text : raw->model.text;
+	w->history = raw->history.at ? raw->history.text : w->model->name;
 	w->keys = gn_has_word(w->model->keys, "keys") ? (uint32_t)raw->keys.number : 1;
 	while (!d->p->t.clients[w->history_id].workload.model ||
 	       strcmp(d->p->t.clients[w->history_id].workload.history, w->history))
 		w->history_id++;
 	refuse_keys(d, GN_CLIENT_KINDS(KEY_OF_KIND, GN_NO_ROW) "expect",
-		    "belongs to an operation; move it into read, write, cas or add");
+		    w->model->has_transactions
+			    ? "does not apply to transactions, which gossipnet generates; remove it"
+			    : "belongs to an operation; move it into read, write, cas or add");
 	refuse_keys(d, "verify",
 		    "is not needed with \"model\", because every replica is read at the end; remove it");
 	refuse_other_models(d, w->model);
 	if (gn_diag_count(d->p->diag) > before)
 		return;
+	if (w->model->has_transactions)
+		plan_transactions(d);
 	for (enum gn_op_function f = 0; f < GN_WORKLOAD_FUNCTIONS; f++)
 		if (raw->operation[f].items)
 			plan_operation(d, f);
@@ -574,6 +623,17 @@ static int rank_as_reader(const struct clients *all, uint32_t i)
 							  : 1;
 }
 
+/* The clients of a history turn to new lists at the same times. */
+static void plan_key_lifetime(const struct clients *all, struct gn_client_plan *c)
+{
+	double rate = 0;
+
+	for (const struct gn_client_plan *other = all->of; other < all->of + all->n; other++)
+		rate += gn_share_history(other, c) ? other->n_nodes / (double)other->interval : 0;
+	c->workload.key_lifetime =
+		(gn_dur)GN_MIN(TRANSACTIONS_PER_LIST * c->workload.keys / rate, (double)GN_RUN_MAX);
+}
+
 /* Check the history whose first client is @first, and plan its final reads. */
 static void plan_history(const struct clients *all, uint32_t first)
 {
@@ -588,19 +648,24 @@ static void plan_history(const struct clients *all, uint32_t first)
 
 		if (!gn_share_history(&all->of[i], &all->of[first]))
 			continue;
-		if (other->model != w->model || other->keys != w->keys) {
+		if (other->model != w->model || other->keys != w->keys ||
+		    strcmp(all->of[i].exchange.isolation ?: "", all->of[first].exchange.isolation ?: "")) {
 			gn_diag_error(
 				all->p->diag, raw->raw.loc,
 				"the clients %s and %s share the history \"%s\", but differ in \"%s\"; make them agree, or set \"history\"",
 				all->of[first].name, all->of[i].name, w->history,
-				other->model != w->model ? "model" : "keys");
+				other->model != w->model ? "model"
+				: other->keys != w->keys ? "keys"
+							 : "isolation");
 			return;
 		}
 		if (raw->final.at &&
-		    (!raw->operation[GN_OP_READ].at || (reader != i && all->raw[reader].final.at)))
+		    (!other->operations[GN_OP_READ].weight || (reader != i && all->raw[reader].final.at)))
 			gn_key_error(
 				all->p, raw->final.at,
 				"only one client of a history has \"final\", and it needs \"read\"; remove or move the key");
+		if (w->model->has_transactions)
+			plan_key_lifetime(all, &all->of[i]);
 		changes |= other->operations[change].weight > 0;
 		if (rank_as_reader(all, i) > rank_as_reader(all, reader))
 			reader = i;
@@ -672,12 +737,14 @@ static void plan_client(struct gn_planning *p, const struct gn_raw_client *raw, 
 		if (!strcmp(other->name, c->name))
 			gn_value_error(p, raw->name.at,
 				       "there is already a client \"%s\"; choose another name", c->name);
+	if (!raw->api.number && (raw->model.at || raw->isolation.at))
+		c->workload.model = &gn_models[raw->model.at ? raw->model.number : GN_HISTORY_LIST_APPEND];
 	plan_nodes(&d);
 	plan_times(&d);
 	p->t.n_clients++;
 	if (raw->api.number) {
 		plan_reported(&d);
-	} else if (raw->model.at) {
+	} else if (c->workload.model) {
 		plan_workload(&d);
 	} else if (has_operations(raw)) {
 		gn_diag_error(
@@ -693,7 +760,10 @@ static void plan_client(struct gn_planning *p, const struct gn_raw_client *raw, 
 	for (enum gn_transport_kind kind = 0; kind < GN_TRANSPORT_KINDS; kind++) {
 		const struct gn_yaml *y = raw->database[kind].at;
 
-		if (y && !c->databases[kind])
+		if (y && !c->databases[kind] && gn_has_transactions(c))
+			gn_yaml_warn(p->reader, y->key_loc, "\"%s\" has no effect with a driver; remove it",
+				     y->key);
+		else if (y && !c->databases[kind])
 			gn_yaml_warn(p->reader, y->key_loc,
 				     "\"%s\" has no effect without the key \"%s\"; remove it", y->key,
 				     gn_client_kinds[kind].name);

@@ -164,9 +164,21 @@ static void plan_setup(struct gn_planning *p, const struct gn_raw_database *raw,
 		statements[i] = items[i].text;
 	ret->setup = statements;
 	ret->setup_timeout = raw->setup_timeout.number;
-	if (raw->setup_timeout.at && !raw->setup.at)
-		gn_yaml_warn(p->reader, raw->setup_timeout.at->key_loc,
-			     "setup_timeout has no effect without the key \"setup\"; remove it");
+}
+
+void gn_planning_lists_table(struct gn_planning *p, struct gn_database_plan *database)
+{
+	size_t n = 0;
+
+	while (database->setup[n])
+		n++;
+	const char **statements = gn_arena_alloc(&p->arena, (n + 3) * sizeof(*statements));
+
+	memcpy(statements, database->setup, n * sizeof(*statements));
+	statements[n] =
+		"CREATE TABLE IF NOT EXISTS " GN_LISTS_TABLE " (key bigint PRIMARY KEY, list bigint[])";
+	statements[n + 1] = "DELETE FROM " GN_LISTS_TABLE;
+	database->setup = statements;
 }
 
 static struct gn_database_plan *plan_connection(struct gn_planning *p, const struct gn_raw_database *raw,

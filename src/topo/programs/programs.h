@@ -42,6 +42,9 @@ struct gn_exchange_planner {
 
 extern const struct gn_exchange_planner *const gn_exchange_planners[GN_TRANSPORT_KINDS], gn_postgres_planner;
 
+/* Let the setup of @database end with an empty GN_LISTS_TABLE. */
+void gn_planning_lists_table(struct gn_planning *p, struct gn_database_plan *database);
+
 /* Check the regular expression @text, the value of @key at @at. Return: the number of its groups, or -EINVAL
  * after reporting an error. */
 int gn_planning_pattern(struct gn_planning *p, const char *text, const char *key, struct gn_location at);

@@ -421,7 +421,8 @@ static void abort_all(struct gn_clients *c)
 
 static void measure(const struct gn_client_instance *i, struct gn_measures *m)
 {
-	const gn_dur harmless = i->plan->stall ? i->plan->stall : i->plan->interval;
+	const gn_dur harmless =
+		i->plan->stall ? i->plan->stall : i->plan->interval * gn_client_burst(i->plan);
 	const gn_dur allowed = GN_MAX(GN_MIN(harmless, i->plan->timeout / 2), HARMLESS_LATENESS);
 	struct gn_measure *unsent = &m->of[GN_MEASURE_CLIENT_UNSENT];
 

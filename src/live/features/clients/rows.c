@@ -40,7 +40,7 @@ void gn_client_rows_begin(struct gn_clients *c, const struct gn_client_instance 
 
 	gn_store_row(c->e->store, GN_TABLE_CLIENT,
 		     GN_ROW(gn_id(i->id), gn_text(p->name), gn_id(i->node), gn_text(gn_client_kind(p)),
-			    duration_or_null(p->interval), duration_or_null(p->timeout),
+			    duration_or_null(p->interval * gn_client_burst(p)), duration_or_null(p->timeout),
 			    duration_or_null(p->stall), gn_text(p->workload.history),
 			    gn_text(p->workload.model ? p->workload.model->name : NULL)));
 	if (p->workload.model)
@@ -119,6 +119,7 @@ static bool write_operation(struct gn_clients *c, struct gn_client_instance *i, 
 {
 	static const char *const outcomes[] = { "ok", "failed", "rejected", "unknown" };
 	const gn_time until = r->operation.t + r->latency;
+	const bool is_txn = gn_has_transactions(i->plan);
 	char *expected = r->operation.expected;
 
 	if (!gn_buffer_add(&i->value, r->text, strlen(r->text) + 1, GN_READING_MAX + 1))
@@ -127,7 +128,8 @@ static bool write_operation(struct gn_clients *c, struct gn_client_instance *i, 
 	gn_make_printable(expected);
 	gn_store_row(c->e->store, GN_TABLE_OPERATION,
 		     GN_ROW(gn_id(i->id), gn_ns(r->operation.t), gn_ns(until), gn_id(r->target),
-			    gn_text(gn_op_function_name(r->operation.function)), gn_integer(r->number),
+			    gn_text(gn_op_function_name(is_txn ? GN_OP_TXN : r->operation.function)),
+			    is_txn ? GN_NULL : gn_integer(r->number),
 			    gn_text(*i->value.text ? i->value.text : NULL),
 			    gn_text(*expected ? expected : NULL), gn_text(outcomes[r->outcome]),
 			    gn_integer(r->operation.round)));

@@ -28,6 +28,7 @@ struct driver_exchange {
 	struct gn_transfer e;
 	struct slot *slot;
 	bool is_read, is_cas;
+	char *steps; /* of a transaction, or NULL */
 };
 
 struct slot {
@@ -185,8 +186,13 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 
 	x->is_cas = !strcmp(operation, "cas");
 	x->is_read = gn_has_word("read find", operation);
+	x->steps = gn_strdup(gn_variable(variables, "STEPS"));
 	print_member(f, "key", gn_variable(variables, "KEY"));
-	print_member(f, "value", strcmp(operation, "read") ? gn_variable(variables, "VALUE") : NULL);
+	if (x->steps)
+		fprintf(f, ",\"value\":%s", x->steps);
+	else if (strcmp(operation, "read"))
+		print_member(f, "value", gn_variable(variables, "VALUE"));
+	print_member(f, "isolation", e->x->o.plan->isolation);
 	print_member(f, "old", x->is_cas ? gn_variable(variables, "OLD") : NULL);
 	print_member(f, "target", gn_variable(variables, "TARGET"));
 	print_member(f, "target_ip", ip && strcmp(ip, "0.0.0.0") ? ip : NULL);
@@ -213,6 +219,7 @@ static void stop(struct gn_transfer *e)
 {
 	struct driver_exchange *x = (struct driver_exchange *)e;
 
+	free(x->steps);
 	if (!x->slot)
 		return;
 	x->slot->exchange = NULL;
@@ -258,6 +265,33 @@ static bool receive_value(struct gn_transfer *e, struct gn_json_span value)
 	return true;
 }
 
+/* Take the result of a read. Return: false if @answered is not the step that was @sent. */
+static bool receive_step(struct gn_transfer *e, struct gn_json_span sent, struct gn_json_span answered)
+{
+	struct gn_json_span a = { NULL, 0 }, b = a;
+
+	while (gn_json_span_next(sent, &a)) {
+		if (!gn_json_span_next(answered, &b))
+			return false;
+		if (*a.text == 'n') /* null, in place of the result */
+			gn_exchange_receive_value(e, b.text, b.n);
+		else if (a.n != b.n || memcmp(a.text, b.text, a.n))
+			return false;
+	}
+	return true;
+}
+
+static bool receive_steps(struct driver_exchange *x, struct gn_json_span answered)
+{
+	const struct gn_json_span sent = gn_json_span_of(x->steps, strlen(x->steps));
+	struct gn_json_span a = { NULL, 0 }, b = a;
+
+	while (gn_json_span_next(sent, &a))
+		if (!gn_json_span_next(answered, &b) || !receive_step(&x->e, a, b))
+			return false;
+	return !gn_json_span_next(answered, &b);
+}
+
 /* Return: NULL, or what is wrong with the @answer. */
 static const char *take_result(struct driver_exchange *x, struct gn_json_span answer,
 			       struct gn_json_span type)
@@ -268,7 +302,10 @@ static const char *take_result(struct driver_exchange *x, struct gn_json_span an
 	const bool is_definite = is_aborted || gn_json_span_equals(type, "fail");
 	struct gn_transfer *e = &x->e;
 
-	if (gn_json_span_equals(type, "ok")) {
+	if (gn_json_span_equals(type, "ok") && x->steps) {
+		if (!receive_steps(x, gn_json_span_member(answer, "value")))
+			return "a transaction's result whose \"value\" does not repeat its steps";
+	} else if (gn_json_span_equals(type, "ok")) {
 		if (!receive_value(e, gn_json_span_member(answer, "value")) && x->is_read)
 			return "a read's result without a string, a list of strings or null as \"value\"";
 	} else if (is_definite && x->is_cas && gn_json_span_equals(error, "mismatch")) {

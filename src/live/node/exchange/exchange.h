@@ -41,7 +41,9 @@ struct gn_exchange_result {
 	bool is_presumed; /* only the words of the reply suggest the failure */
 	int status;	  /* the HTTP status, or 0 */
 	gn_dur connect;	  /* from the start until a new TCP connection was ready for the request, or 0 */
-	/* The untrusted HTTP body, TCP or UDP reply, or standard output: @n bytes, followed by a NUL. */
+	gn_dur queued;	  /* from the start until a transaction got its connection, or 0 */
+	/* The untrusted HTTP body, TCP or UDP reply, or standard output: @n bytes, followed by a NUL. A
+	 * transaction has a line for each of its reads, with the list in JSON. */
 	const char *reply;
 	size_t n;
 	char detail[GN_DETAIL_TEXT]; /* the cause of a failure as one printable line; empty on success */

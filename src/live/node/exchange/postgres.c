@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * Exchanges with PostgreSQL, through libpq's asynchronous interface. Each is one statement in a transaction
- * of its own, on a connection from the pool of its server.
+ * Exchanges with PostgreSQL, through libpq's asynchronous interface. Each is one transaction, on a connection
+ * from the pool of its server: either the user's statement, or the steps that gossipnet has generated.
  *
  * A server may not notice that a client has left while a statement waits, as for a lock or a standby. The
  * connection of a statement that timed out therefore keeps its place in the pool until the server answers.
  * Otherwise, the client would soon use up all of the server's connections.
  */
+#include <inttypes.h>
 #include <libpq-fe.h>
 #include <linux/sockios.h>
 #include <net/if.h>
@@ -17,6 +18,7 @@
 
 #include "live/node/exchange/lookup.h"
 #include "live/node/exchange/transport.h"
+#include "util/json_span.h"
 #include "util/library.h"
 
 #define NO_FILE "/nonexistent/gossipnet"
@@ -102,6 +104,10 @@ struct sql_exchange {
 	char *parameters[GN_SQL_PARAMETERS_MAX];
 	int n_parameters;
 	bool is_read, is_cas, is_uncertain;
+	/* The statements of a generated transaction, each followed by a NUL, and the one that was sent last.
+	 */
+	struct gn_string script;
+	const char *current;
 };
 
 static int load(struct gn_err *err)
@@ -381,11 +387,80 @@ static bool receive(struct sql_exchange *q)
 	} else if (!q->e.result.local && pq.PQisBusy(pg)) {
 		watch(q->c, unsent ? EPOLLIN | EPOLLOUT : EPOLLIN);
 		return false;
-	} else if (!q->e.result.outcome && pq.PQtransactionStatus(pg) != PQTRANS_IDLE) {
+	} else if (!q->e.result.outcome && pq.PQtransactionStatus(pg) != PQTRANS_IDLE && !q->current) {
 		refuse_statement(
 			q, "its SQL left a transaction open; each statement is a transaction of its own");
 	}
 	return true;
+}
+
+/* ---- generated transactions ---- */
+
+static const char commit[] = "COMMIT", rollback[] = "ROLLBACK";
+
+/* If the client is cut off, the server must release the locks of its transaction in the end. */
+static void write_script(struct sql_exchange *q, const char *text)
+{
+	const struct gn_json_span steps = gn_json_span_of(text, strlen(text));
+	FILE *f = gn_string_begin(&q->script);
+
+	fprintf(f, "BEGIN ISOLATION LEVEL %s; SET LOCAL idle_in_transaction_session_timeout = %" PRIu64 "%c",
+		q->e.x->o.plan->isolation, 2 * GN_MAX(q->server->pool->s->timeout, GN_SEC) / GN_MSEC, '\0');
+	for (struct gn_json_span step = { NULL, 0 }; gn_json_span_next(steps, &step); fputc('\0', f)) {
+		struct gn_json_span item = { NULL, 0 }, parts[3];
+
+		for (size_t i = 0; i < GN_ARRAY_LEN(parts) && gn_json_span_next(step, &item); i++)
+			parts[i] = item;
+		if (gn_json_span_equals(parts[0], "r"))
+			fprintf(f,
+				"SELECT coalesce((SELECT to_json(list) FROM " GN_LISTS_TABLE
+				" WHERE key = %" PRIu64 "), '[]')",
+				gn_json_span_natural(parts[1]));
+		else
+			fprintf(f,
+				"INSERT INTO " GN_LISTS_TABLE " AS t VALUES (%" PRIu64 ", '{%" PRIu64 "}')"
+				" ON CONFLICT (key) DO UPDATE SET list = t.list || excluded.list",
+				gn_json_span_natural(parts[1]), gn_json_span_natural(parts[2]));
+	}
+	fputs(commit, f);
+	gn_string_finish(&q->script);
+}
+
+static bool may_have_committed(const struct sql_exchange *q)
+{
+	return !q->script.text || (q->current && !strcmp(q->current, commit));
+}
+
+/* Advance to the next statement of an open transaction. Return: whether there is one. */
+static bool advance_script(struct sql_exchange *q)
+{
+	const PGTransactionStatusType status = pq.PQtransactionStatus(q->c->pg);
+
+	if (may_have_committed(q) || q->current == rollback ||
+	    (status != PQTRANS_INTRANS && status != PQTRANS_INERROR))
+		return false;
+	q->current = q->e.result.outcome ? rollback : q->current + strlen(q->current) + 1;
+	return true;
+}
+
+/* Send the statement of @q on its connection, which has nothing else in progress. */
+static void send_statement(struct sql_exchange *q)
+{
+	const struct gn_exchange_plan *plan = q->e.x->o.plan;
+	PGconn *pg = q->c->pg;
+	const int unsent =
+		!(plan->parameters ? pq.PQsendQueryParams(pg, plan->statement, q->n_parameters, NULL,
+							  (const char *const *)q->parameters, NULL, NULL, 0)
+				   : pq.PQsendQuery(pg, q->current ?: plan->statement))
+			? -1
+			: pq.PQflush(pg);
+
+	if (unsent < 0) {
+		fail_connection(&q->e, pq.PQerrorMessage(pg));
+		gn_exchange_finish(&q->e);
+	} else {
+		watch(q->c, unsent ? EPOLLIN | EPOLLOUT : EPOLLIN);
+	}
 }
 
 /* ---- connecting ---- */
@@ -582,7 +657,8 @@ static void continue_connecting(struct connection *c)
 static void on_reply(struct connection *c)
 {
 	struct sql_exchange *q = c->exchange;
-	const bool had_crossed = gn_exchange_has_crossed(&q->e, c->d.fd); /* libpq may close the socket */
+	/* libpq may close the socket. */
+	const bool had_crossed = q->current == q->script.text && gn_exchange_has_crossed(&q->e, c->d.fd);
 	const bool is_over = receive(q);
 
 	if (had_crossed && q->e.result.outcome &&
@@ -590,6 +666,8 @@ static void on_reply(struct connection *c)
 		q->e.result = (struct gn_exchange_result){ 0 };
 		close_connection(gn_steal_ptr(&q->c));
 		join_queue(q);
+	} else if (is_over && advance_script(q)) {
+		send_statement(q);
 	} else if (is_over) {
 		gn_exchange_finish(&q->e);
 	}
@@ -635,30 +713,18 @@ static void open_connection(struct server *server)
 
 /* ---- requests ---- */
 
-static void send_statement(struct connection *c, struct sql_exchange *q)
+static void begin_exchange(struct connection *c, struct sql_exchange *q)
 {
-	const struct gn_exchange_plan *plan = q->e.x->o.plan;
-
 	leave_queue(q);
 	set_state(c, BUSY);
 	c->exchange = q;
 	q->c = c;
 	q->e.sent = true;
 	q->e.result.connect = c->ready > q->e.started ? c->ready - q->e.started : 0;
+	q->current = q->script.text;
+	q->e.result.queued = q->current ? gn_now() - q->e.started : 0;
 	c->ready = 0;
-	const int unsent =
-		!(plan->parameters ? pq.PQsendQueryParams(c->pg, plan->statement, q->n_parameters, NULL,
-							  (const char *const *)q->parameters, NULL, NULL, 0)
-				   : pq.PQsendQuery(c->pg, plan->statement))
-			? -1
-			: pq.PQflush(c->pg);
-
-	if (unsent < 0) {
-		fail_connection(&q->e, pq.PQerrorMessage(c->pg));
-		gn_exchange_finish(&q->e);
-	} else if (unsent) {
-		watch(c, EPOLLIN | EPOLLOUT);
-	}
+	send_statement(q);
 }
 
 /* The latest request goes first. If the pool is too small, some requests are thus not sent at all, instead of
@@ -674,7 +740,7 @@ static void on_dispatch(struct gn_timer *timer)
 		while (c->state != IDLE)
 			c = c->next;
 		if (gn_exchange_reuse(&s->waiting->e, c->d.fd))
-			send_statement(c, s->waiting);
+			begin_exchange(c, s->waiting);
 		else
 			close_connection(c);
 	}
@@ -720,7 +786,9 @@ static void start(struct gn_transfer *e, const struct gn_named_text *variables)
 	q->server = find_server(e->x->o.session->pools[GN_EXCHANGE_SQL], host);
 	for (gn_strv name = plan->parameters; name && *name; name++)
 		q->parameters[q->n_parameters++] = gn_strdup(gn_variable(variables, *name));
-	q->is_read = operation && !strcmp(operation, "read");
+	if (plan->isolation)
+		write_script(q, gn_variable(variables, "STEPS"));
+	q->is_read = operation && !strcmp(operation, "read") && !plan->isolation;
 	q->is_cas = operation && !strcmp(operation, "cas");
 	q->is_uncertain = !plan->is_atomic;
 	join_queue(q);
@@ -753,6 +821,8 @@ static void stop(struct gn_transfer *e)
 
 	while (q->n_parameters)
 		free(q->parameters[--q->n_parameters]);
+	e->result.no_effect |= e->result.outcome && !may_have_committed(q);
+	free(q->script.text);
 	if (q->link)
 		leave_queue(q);
 	const PGTransactionStatusType status = c ? pq.PQtransactionStatus(c->pg) : PQTRANS_UNKNOWN;

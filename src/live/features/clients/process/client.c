@@ -60,7 +60,7 @@ void gn_client_start(struct gn_client *c, struct gn_exchanger *x, uint32_t numbe
 	gn_exchange_start(x, v.all, deadline, (uint64_t)c->failovers << 32 | tag);
 }
 
-/* The instances of a client are spread evenly over the interval. */
+/* The instances of a client are spread evenly over the interval, but their bursts coincide. */
 gn_time gn_client_due(const struct gn_client *c, uint32_t number)
 {
 	const struct gn_client_plan *p = c->plan;
@@ -69,6 +69,10 @@ gn_time gn_client_due(const struct gn_client *c, uint32_t number)
 		return gn_client_time(c, c->extra.times[number - GN_FIRST_EXTRA_WRITE]);
 	if (number >= GN_FIRST_SURPLUS)
 		return c->load.times[number - GN_FIRST_SURPLUS];
+	const uint32_t place = number % gn_client_burst(p);
+
+	if (gn_client_burst(p) > 1)
+		return p->start + (number - place) * p->interval + place * GN_USEC;
 	return p->start + (c->o->instance - p->first) * p->interval / p->n_nodes + number * p->interval;
 }
 

@@ -145,8 +145,9 @@ struct gn_extra_writes {
 struct gn_client_load {
 	struct gn_load current; /* a cache, which is valid from .since on */
 	gn_time since;
-	uint32_t credit; /* toward the next request at a low load, in ppm */
-	uint32_t window; /* a surplus request needs fewer than so many in flight */
+	uint32_t credit;   /* toward the next request at a low load, in ppm */
+	bool admits_burst; /* the current one, which is sent whole or not at all */
+	uint32_t window;   /* a surplus request needs fewer than so many in flight */
 	gn_dur fastest;
 	struct gn_timer timer;
 	gn_time *times; /* of the surplus requests, since the start of the run */

@@ -80,12 +80,15 @@ static void end_round(struct gn_workload *w)
  * a timeout. */
 static void continue_round(struct gn_workload *w)
 {
-	const uint32_t most = gn_exchange_limits(w->plan->operations[GN_OP_READ].exchange.kind).reads;
+	const struct gn_exchange_plan *read = &w->plan->operations[GN_OP_READ].exchange;
+	/* A pool serves its latest request first, so any read that waited for a connection would starve. */
+	const uint32_t most = GN_MIN(gn_exchange_limits(read->kind).reads,
+				     read->database ? read->database->connections : UINT32_MAX);
 	const gn_dur timeout = GN_MAX(w->c->plan->timeout, w->plan->final_timeout / 4);
 	const uint64_t n = w->plan->n_replicas;
 	struct final_reads *f = &w->final;
 
-	for (; f->next < n * w->plan->keys && gn_exchanger_in_flight(f->reader) < most; f->next++) {
+	for (; f->next < n * f->keys && gn_exchanger_in_flight(f->reader) < most; f->next++) {
 		const struct operation op = { .key = (uint32_t)(f->next / n),
 					      .target = w->plan->replicas[f->next % n],
 					      .request = f->next % n };
@@ -138,6 +141,18 @@ static bool read_adds(struct gn_workload *w, int fd, size_t n)
 	return true;
 }
 
+/* Transactions have used new lists until the last client of the history stopped. */
+static uint32_t count_keys(const struct gn_workload *w)
+{
+	const struct gn_topology *t = w->c->o->topology;
+	const gn_time end = GN_MIN(gn_client_time(w->c, gn_now()), t->duration);
+	gn_time last = 0;
+
+	for (const struct gn_client_plan *c = t->clients; c < t->clients + t->n_clients; c++)
+		last = gn_share_history(c, w->c->plan) ? GN_MAX(last, GN_MIN(c->until, end)) : last;
+	return w->plan->keys + (w->plan->model->has_transactions ? gn_first_list_at(w, last) : 0);
+}
+
 void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_order *order, int adds)
 {
 	struct final_reads *f = &w->final;
@@ -145,6 +160,7 @@ void gn_workload_read_replicas(struct gn_workload *w, const struct gn_client_ord
 	f->replicas = gn_alloc(w->plan->n_replicas, sizeof(*f->replicas));
 	f->pause = (struct gn_timer){ .on_expire = begin_round, .context = w };
 	f->knows_adds = read_adds(w, adds, order->n_adds);
+	f->keys = count_keys(w);
 	f->delay = FIRST_PAUSE;
 	f->give_up = GN_MAX(order->t, gn_now()) + w->plan->final_timeout;
 	gn_timer_set(&w->c->loop, &f->pause, f->give_up - w->plan->final_timeout);

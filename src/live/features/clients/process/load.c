@@ -37,10 +37,12 @@ struct gn_load gn_load_at(struct gn_client *c, gn_time at)
 
 bool gn_load_admits(struct gn_client *c, gn_time at)
 {
+	if (c->sent % gn_client_burst(c->plan))
+		return c->load.admits_burst;
 	const uint32_t credit = c->load.credit + GN_MIN(gn_load_at(c, at).ppm, (uint32_t)GN_NORMAL_LOAD);
 
 	c->load.credit = credit % GN_NORMAL_LOAD;
-	return credit >= GN_NORMAL_LOAD;
+	return c->load.admits_burst = credit >= GN_NORMAL_LOAD;
 }
 
 void gn_load_pad(struct gn_client *c, gn_time at)

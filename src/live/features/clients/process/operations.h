@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* The state and the operations of a client with a model, which workload.c and final_reads.c share. */
+/* The state and the operations of a client with a model, which workload.c, transactions.c and final_reads.c
+ * share. */
 #pragma once
 
 #include "live/features/clients/process/client.h"
+#include "util/rand.h"
 
-enum { KEY_TEXT_SIZE = 13 };
+enum { KEY_TEXT_SIZE = 13, STEPS_MAX = 4 };
 
 /* An operation in flight. Its address is the tag of its exchange. */
 struct operation {
@@ -16,12 +18,17 @@ struct operation {
 	bool is_outdated; /* a cas compares with an earlier value than the latest */
 	char key_text[KEY_TEXT_SIZE], old[GN_VALUE_TEXT_SIZE];
 	struct gn_request_variables variables;
+	struct drawn_step {
+		uint32_t key;
+		uint64_t value; /* to append, or 0 for a read */
+	} steps[STEPS_MAX];
+	uint32_t n_steps; /* of a transaction */
 };
 
 struct final_reads {
 	struct gn_exchanger *reader;
 	struct gn_timer pause;
-	uint32_t round;
+	uint32_t round, keys;
 	uint64_t next; /* the next read of the round: key * replicas + replica */
 	struct replica {
 		uint64_t hash;
@@ -71,6 +78,20 @@ gn_time gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const st
 /* Report the read @op, and correct the outcome of its @reply. Return: whether @ret has its values. */
 bool gn_workload_finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,
 			     struct gn_exchange_result *reply, struct gn_reading *ret);
+
+/* ---- transactions.c ---- */
+
+/* Return the first of the lists that are in use at the time @t since the start of the run. */
+uint32_t gn_first_list_at(const struct gn_workload *w, gn_time t);
+
+/* Draw the steps of @op, which is due at the time @t. Only a write has appends. */
+void gn_transaction_draw(struct gn_workload *w, struct operation *op, gn_time t, struct gn_rand *rand);
+
+/* Describe the steps of @op in JSON, with the lists in the @reply unless that is NULL. Return: a string to
+ * free(), or NULL if the reply does not have a list of our numbers for each read. */
+char *gn_transaction_text(const struct gn_workload *w, const struct operation *op, const char *reply);
+
+/* ---- final_reads.c ---- */
 
 /* The callback of final_reads.reader. @context is the workload. */
 void gn_workload_on_final_read(void *context, uint64_t tag, const struct gn_exchange_result *result);

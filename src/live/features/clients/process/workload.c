@@ -9,7 +9,6 @@
 
 #include "live/features/clients/process/operations.h"
 #include "util/pattern.h"
-#include "util/rand.h"
 
 enum { SET_REPLY_MAX = 64 << 20, NOT_FOUND = 404 };
 
@@ -23,13 +22,9 @@ static void remember(struct seen *s, const char *value)
 	memcpy(s->latest, value, GN_VALUE_TEXT_SIZE - 1);
 }
 
-gn_time gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
-			 gn_time deadline)
+/* Complete the variables of a single operation, which end at @v. */
+static void add_variables(struct gn_workload *w, struct operation *op, struct gn_named_text *v)
 {
-	struct operation *op = gn_memdup(drawn, sizeof(*drawn));
-	struct gn_named_text *v = op->variables.all;
-
-	gn_client_variables_for(w->c, w->n_values, op->target, &op->variables);
 	w->n_values += op->function != GN_OP_READ;
 	snprintf(op->key_text, sizeof(op->key_text), "key%04uk%04u", w->plan->history_id % 10000,
 		 op->key % 10000);
@@ -37,14 +32,31 @@ gn_time gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const st
 		strcpy(op->old, op->is_outdated ? w->seen[op->key].earlier : w->seen[op->key].latest);
 	if (op->function == GN_OP_READ)
 		*op->variables.value = '\0';
-	while (v->name)
-		v++;
 	*v++ = (struct gn_named_text){ "OPERATION", gn_op_function_name(op->function) };
 	*v++ = (struct gn_named_text){ "KEY", op->key_text };
 	*v = (struct gn_named_text){ "OLD", op->old };
+}
+
+gn_time gn_workload_send(struct gn_workload *w, struct gn_exchanger *x, const struct operation *drawn,
+			 gn_time deadline)
+{
+	struct operation *op = gn_memdup(drawn, sizeof(*drawn));
+	struct gn_named_text *v = op->variables.all;
+	GN_CLEANUP(gn_free_p) char *steps = NULL;
+
+	gn_client_variables_for(w->c, w->n_values, op->target, &op->variables);
+	while (v->name)
+		v++;
+	if (w->plan->model->has_transactions && !op->n_steps) /* a probe or a final read */
+		op->steps[op->n_steps++].key = op->key;
+	if (op->n_steps)
+		*v = (struct gn_named_text){ "STEPS", steps = gn_transaction_text(w, op, NULL) };
+	else
+		add_variables(w, op, v);
 	op->started = gn_now();
 	gn_exchange_start(x, op->variables.all, deadline, (uintptr_t)op);
-	op->variables.all[1].text = ""; /* $PADDING does not last until the reply */
+	op->variables.all[1].text = ""; /* $PADDING does not last until the reply, and neither do the steps */
+	v->text = steps ? "" : v->text;
 	return op->started;
 }
 
@@ -97,6 +109,8 @@ void gn_workload_start(struct gn_workload *w, uint64_t tag, uint32_t target, gn_
 		op.function = GN_OP_READ;
 	if (op.function == GN_OP_CAS && !*w->seen[op.key].latest)
 		op.function = plans[GN_OP_WRITE].weight ? GN_OP_WRITE : GN_OP_READ;
+	if (w->plan->model->has_transactions)
+		gn_transaction_draw(w, &op, gn_client_due(w->c, number), &rand);
 	/* Otherwise no comparison of a single client would have to fail. */
 	op.is_outdated = *w->seen[op.key].earlier && !gn_rand_below(&rand, 4);
 	if (plans[op.function].exchange.server != GN_NONE || !w->c->plan->n_targets)
@@ -120,7 +134,7 @@ static void report(struct gn_workload *w, const struct operation *op, gn_time en
 	}
 	r = (struct gn_client_record){ .type = GN_CLIENT_OPERATION,
 				       .outcome = (uint8_t)outcome,
-				       .number = op->key,
+				       .number = op->n_steps ? 0 : op->key,
 				       .target = op->target,
 				       .latency = gn_client_time(w->c, ended) - started,
 				       .operation = { started, w->final.round,
@@ -161,9 +175,38 @@ static void note_currency(struct gn_workload *w, const struct operation *op, con
 	w->audited.current_reads = is_current ? w->audited.current_reads + 1 : 0;
 }
 
+/* The wait for a connection is no part of a transaction, or a small pool would feign concurrency. A probe
+ * keeps its start, by which its row in the table `audit` names it. */
+static bool finish_transaction(struct gn_workload *w, struct operation op, gn_time ended,
+			       struct gn_exchange_result *reply, struct gn_reading *ret)
+{
+	GN_CLEANUP(gn_free_p)
+	char *text = reply->outcome || reply->truncated ? NULL : gn_transaction_text(w, &op, reply->reply);
+
+	if (!text && !reply->outcome) {
+		report_doubt(w, "a transaction did not return a list of its numbers for each read",
+			     reply->reply);
+		set_unexpected(reply, "not a list for each read: %s", reply->reply);
+	}
+	const enum gn_operation_outcome outcome = text ? GN_OPERATION_OK
+						  : reply->no_effect || op.function == GN_OP_READ
+							  ? GN_OPERATION_FAILED
+							  : GN_OPERATION_UNKNOWN;
+
+	for (uint32_t i = 0; text && i < op.n_steps; i++)
+		w->audited.key = op.steps[i].value ? op.steps[i].key : w->audited.key;
+	text = text ?: gn_transaction_text(w, &op, NULL);
+	op.started += op.is_audit ? 0 : reply->queued;
+	ret->hash = gn_hash_bytes(0, text, strlen(text));
+	report(w, &op, ended, outcome, text, strlen(text));
+	return outcome == GN_OPERATION_OK;
+}
+
 bool gn_workload_finish_read(struct gn_workload *w, const struct operation *op, gn_time ended,
 			     struct gn_exchange_result *reply, struct gn_reading *ret)
 {
+	if (op->n_steps)
+		return finish_transaction(w, *op, ended, reply, ret);
 	const struct gn_reading_options o = { &w->plan->operations[GN_OP_READ], op->variables.all,
 					      w->plan->model->accumulates, w->is_proven };
 	const char *why = "a reply is too long to be read whole; lower the rate or the duration";
@@ -257,6 +300,8 @@ static void on_done(void *context, uint64_t tag, const struct gn_exchange_result
 	if (op->function == GN_OP_READ) {
 		gn_workload_finish_read(w, op, now, &reply, &reading);
 		note_answer(w, op->target, &reply);
+	} else if (op->n_steps) {
+		finish_transaction(w, *op, now, &reply, &reading);
 	} else {
 		enum gn_operation_outcome outcome = classify(w, op, &reply);
 
