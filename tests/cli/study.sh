@@ -66,7 +66,7 @@ sed 's/  schedule: .*/  schedule: [{at: 2s, partition: [[n1, n2, n3]], for: 8s}]
 gn study parted.yaml -q || not_ok "a partitioned network: exit status $?"
 # tests/net/study.sh and tests/net/service.sh cover the keys that need live runs.
 live_only='suspect|shaper|has_.*|(outage|downtime|latency_p..|agreement)_ns|error_rate|lost_writes|needless_elections'
-live_only+='|stale.*|(nonlinearizable|diverged)_keys|missed_own_writes|nonmonotonic_reads|.*_values|refused_but_applied'
+live_only+='|stale.*|(nonlinearizable|diverged)_keys|missed_own_writes|nonmonotonic_reads|.*_values|refused_but_applied|not_.*'
 # tests/cli/stream-report.py covers those of streams.
 streams_only='duplicates|unreceived|canceled|queue_wait_ns|control_.*|sent_|Ns|Ar|kind'
 # Only a study in virtual time stores this key.

@@ -610,7 +610,7 @@ int main(int argc, char **argv)
 		draw(&trial);
 		compare(&trial, &n);
 	}
-	for (size_t p = 0; p < GN_N_GUARANTEES; p++) {
+	for (size_t p = 0; p < gn_guarantee_of_level(0); p++) { /* isolation.c tests the levels */
 		const unsigned *seen = n.outcomes[p];
 
 		check(&t, !n.wrong[p] && seen[GN_FINDING_HOLDS] > 100 && seen[GN_FINDING_VIOLATED] > 20,

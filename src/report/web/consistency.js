@@ -17,7 +17,10 @@ const OUTCOMES = ["violated", "unjudged", "holds"], ROWS = 16;
 /** @type {Record<string, string>} what the count of a property counts, unless it counts values */
 const UNITS = { linearizable: "key", read_your_writes: "read", monotonic_reads: "read", no_stale_reads: "read" };
 
-/** Only the names of isolation levels have hyphens. @param {string} property */
+/**
+ * Only the names of isolation levels have hyphens.
+ * @param {string} property
+ */
 const isLevel = property => /serializable|-/.test(property);
 
 /** @param {string} name of a property or a kind of anomaly */

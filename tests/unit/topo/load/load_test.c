@@ -823,13 +823,13 @@ static void check_manual(const char *manual, const struct gn_schema *s)
 
 static void manual_has_every_key(void **state)
 {
-	static const char *const pages[] = { "man/gossipnet-topology.5",    "man/gossipnet-nodes.5",
-					     "man/gossipnet-links.5",	    "man/gossipnet-networks.5",
-					     "man/gossipnet-ethernet.5",    "man/gossipnet-programs.5",
-					     "man/gossipnet-clients.5",	    "man/gossipnet-gossip.5",
-					     "man/gossipnet-schedule.5",    "man/gossipnet-checks.5",
-					     "man/gossipnet-containers.7",  "man/gossipnet-compose.7",
-					     "man/gossipnet-consistency.7", "man/gossipnet-hunt.7" };
+	static const char *const pages[] = {
+		"man/gossipnet-topology.5",    "man/gossipnet-nodes.5",	     "man/gossipnet-links.5",
+		"man/gossipnet-networks.5",    "man/gossipnet-ethernet.5",   "man/gossipnet-programs.5",
+		"man/gossipnet-clients.5",     "man/gossipnet-gossip.5",     "man/gossipnet-schedule.5",
+		"man/gossipnet-checks.5",      "man/gossipnet-containers.7", "man/gossipnet-compose.7",
+		"man/gossipnet-consistency.7", "man/gossipnet-hunt.7",	     "man/gossipnet-transactions.7"
+	};
 	static char manual[1 << 19];
 
 	(void)state;
