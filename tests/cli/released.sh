@@ -18,7 +18,7 @@ columns() {
 
 check_examples() {
 	local file
-	for file in topo/*.yaml topo/compose/*/*.yaml; do
+	for file in topo/*.yaml topo/gallery/*.yaml topo/compose/*/*.yaml; do
 		[[ ! -f $file || $file == *.study.yaml ]] || works "$file is accepted" gn validate "$file"
 	done
 }
@@ -74,6 +74,9 @@ check_plugin() {
 		works "the plugin from ${headers##*/}/ runs" gn sim plugin.yaml -q -o "with-${headers##*/}"
 	done
 }
+
+same "each release in CHANGES.md has its files here" "$(basename -a "$work"/released/*/ | sort)" \
+	"$(sed -n 's/^## .*commit \(.*\))$/\1/p' "$top/CHANGES.md" | sort)"
 
 for directory in "$work"/released/*/; do
 	cd "$directory" || exit 1
