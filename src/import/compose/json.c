@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Formats the model of a Compose project as JSON. */
-#include <jansson.h>
-
-#include "import/compose/loader.h"
 #include "import/compose/model.h"
+#include "util/json_fields.h"
 
 static json_t *to_json(const struct gn_yaml *y)
 {
@@ -16,21 +14,14 @@ static json_t *to_json(const struct gn_yaml *y)
 	}
 	json_t *json = y->kind == GN_YAML_MAP ? json_object() : json_array();
 
-	GN_EACH (child, y) {
-		if (y->kind == GN_YAML_MAP ? json_object_set_new(json, child->key, to_json(child))
-					   : json_array_append_new(json, to_json(child))) {
-			json_decref(json);
-			return NULL;
-		}
-	}
+	GN_EACH (child, y)
+		gn_json_add(json, y->kind == GN_YAML_MAP ? child->key : NULL, to_json(child));
 	return json;
 }
 
 char *gn_compose_json(const struct gn_yaml *root)
 {
-	json_t *json = to_json(root);
-	char *text = json ? json_dumps(json, JSON_INDENT(2) | JSON_REAL_PRECISION(15)) : NULL;
+	json_auto_t *json = to_json(root);
 
-	json_decref(json);
-	return text;
+	return json_dumps(json, JSON_INDENT(2) | JSON_REAL_PRECISION(15));
 }
