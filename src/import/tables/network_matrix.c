@@ -119,8 +119,7 @@ struct gn_yaml *gn_network_matrix_read(struct gn_yaml_reader *r, const struct gn
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines warnings = { 0 };
 	GN_CLEANUP(gn_free_p) char *text = NULL;
 	const char *path = gn_yaml_path(r, named);
-	GN_CLEANUP(gn_fclose_p)
-	FILE *f = path ? gn_yaml_open_named(r, named, path, FILE_BYTES_MAX, &text) : NULL;
+	size_t n = 0;
 	const struct gn_import_options options = { .for_matrix = true };
 	struct gn_diagnostics diag = { 0 };
 	struct conversion c = {
@@ -135,10 +134,8 @@ struct gn_yaml *gn_network_matrix_read(struct gn_yaml_reader *r, const struct gn
 			 .own_hosts = true },
 	};
 
-	if (!f)
+	if (!gn_yaml_read_named(r, named, path, FILE_BYTES_MAX, &text, &n))
 		return NULL;
-	size_t n = fseek(f, 0, SEEK_END) ? 0 : (size_t)ftell(f);
-
 	gn_diag_add_source(&diag, path);
 	if (gn_map_decode(&c.map, text, &n))
 		gn_table_read(&c.map, c.map.text, n);
