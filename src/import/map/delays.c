@@ -54,22 +54,19 @@ static bool move_to_centroid(struct gn_map *m, uint32_t s, const uint32_t *first
  * first[s + 1]. */
 static void list_neighbors(const struct gn_map *m, uint32_t *first, uint32_t *neighbors)
 {
+	/* Each offset starts at the end of its list, and moves to the start as the list is filled. */
 	for (size_t i = 0; i < m->n_links; i++) {
-		first[m->links[i].site[0] + 1]++;
-		first[m->links[i].site[1] + 1]++;
+		first[m->links[i].site[0]]++;
+		first[m->links[i].site[1]]++;
 	}
 	for (size_t s = 0; s < m->n_sites; s++)
 		first[s + 1] += first[s];
 	for (size_t i = m->n_links; i-- > 0;) {
 		const uint32_t *site = m->links[i].site;
 
-		/* Fill each list from its end. This leaves the start of list s in first[s + 1]. */
-		neighbors[--first[site[0] + 1]] = site[1];
-		neighbors[--first[site[1] + 1]] = site[0];
+		neighbors[--first[site[0]]] = site[1];
+		neighbors[--first[site[1]]] = site[0];
 	}
-	for (size_t s = 0; s < m->n_sites; s++)
-		first[s] = first[s + 1];
-	first[m->n_sites] = 2 * (uint32_t)m->n_links;
 }
 
 /*
