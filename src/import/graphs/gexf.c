@@ -83,7 +83,6 @@ static void read_node(struct gn_xml *x, const char **attributes)
 
 static void read_edge(struct gn_xml *x, const char **attributes)
 {
-	static const char *const ends[] = { "source", "target" };
 	struct gexf *g = x->state;
 	struct gn_map_link *link = gn_map_add_link(x->m, x->at);
 	const char *type = gn_xml_get(attributes, "type");
@@ -92,8 +91,8 @@ static void read_edge(struct gn_xml *x, const char **attributes)
 		return;
 	g->of = OF_EDGE;
 	gn_xml_ignore_rest(x, attributes, GN_IGNORED_OF_LINK, " id label source target type ");
-	for (int i = 0; i < 2; i++)
-		link->ends[i] = gn_xml_copy(x, attributes, ends[i]);
+	link->ends[0] = gn_xml_copy(x, attributes, "source");
+	link->ends[1] = gn_xml_copy(x, attributes, "target");
 	link->directed = type ? !strcmp(type, "directed") : x->m->directed;
 	set_declared(x, NULL, NULL);
 	set_value(x, "label", gn_xml_get(attributes, "label"));
@@ -162,9 +161,5 @@ static void on_end(struct gn_xml *x, const char *name)
 }
 
 const struct gn_xml_reader gn_gexf_reader = {
-	.root = "gexf", .state = sizeof(struct gexf), .begin = on_start, .text = on_text, .end = on_end
-};
-
-const struct gn_xml_reader gn_xgmml_reader = {
-	.root = "graph", .state = sizeof(struct gexf), .begin = on_start, .text = on_text, .end = on_end
+	.roots = "gexf graph", .state = sizeof(struct gexf), .begin = on_start, .text = on_text, .end = on_end
 };

@@ -145,7 +145,6 @@ static void read_node(struct gn_xml *x, const char **attributes)
 
 static void read_edge(struct gn_xml *x, const char **attributes)
 {
-	static const char *const ends[] = { "source", "target" };
 	const char *directed = gn_xml_get(attributes, "directed");
 	struct gn_map_link *link = enter(x, WITHIN_EDGE) ? gn_map_add_link(x->m, x->at) : NULL;
 
@@ -153,8 +152,8 @@ static void read_edge(struct gn_xml *x, const char **attributes)
 		return;
 	apply_defaults(x, "edge");
 	gn_xml_ignore_rest(x, attributes, GN_IGNORED_OF_LINK, " id source target directed ");
-	for (int i = 0; i < 2; i++)
-		link->ends[i] = gn_xml_copy(x, attributes, ends[i]);
+	link->ends[0] = gn_xml_copy(x, attributes, "source");
+	link->ends[1] = gn_xml_copy(x, attributes, "target");
 	link->directed = directed ? !strcmp(directed, "true") : x->m->directed;
 }
 
@@ -228,5 +227,5 @@ static void on_end(struct gn_xml *x, const char *name)
 }
 
 const struct gn_xml_reader gn_graphml_reader = {
-	.root = "graphml", .state = sizeof(struct graphml), .begin = on_start, .text = on_text, .end = on_end
+	.roots = "graphml", .state = sizeof(struct graphml), .begin = on_start, .text = on_text, .end = on_end
 };

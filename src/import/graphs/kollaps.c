@@ -82,6 +82,6 @@ static void on_start(struct gn_xml *x, const char *name, const char **attributes
 	}
 }
 
-const struct gn_xml_reader gn_kollaps_reader = { .root = "experiment",
+const struct gn_xml_reader gn_kollaps_reader = { .roots = "experiment",
 						 .state = sizeof(struct kollaps),
 						 .begin = on_start };

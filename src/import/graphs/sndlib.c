@@ -89,5 +89,5 @@ static void on_end(struct gn_xml *x, const char *name)
 }
 
 const struct gn_xml_reader gn_sndlib_reader = {
-	.root = "network", .state = sizeof(struct sndlib), .begin = on_start, .text = on_text, .end = on_end
+	.roots = "network", .state = sizeof(struct sndlib), .begin = on_start, .text = on_text, .end = on_end
 };

@@ -70,7 +70,7 @@ void gn_xml_skip(struct gn_xml *x, enum gn_ignored kind)
 	x->skipping = 1;
 }
 
-static const struct gn_xml_reader *const readers[] = { &gn_graphml_reader, &gn_gexf_reader, &gn_xgmml_reader,
+static const struct gn_xml_reader *const readers[] = { &gn_graphml_reader, &gn_gexf_reader,
 						       &gn_kollaps_reader, &gn_sndlib_reader };
 
 /* Strip the namespace prefix. */
@@ -105,7 +105,7 @@ static void flush_text(struct gn_xml *x)
 static void choose_reader(struct gn_xml *x, const char *root)
 {
 	for (size_t i = 0; i < GN_ARRAY_LEN(readers) && !x->reader; i++) {
-		if (!strcmp(root, readers[i]->root))
+		if (gn_has_word(readers[i]->roots, root))
 			x->reader = readers[i];
 	}
 	if (!x->reader) {
@@ -177,26 +177,24 @@ static void XMLCALL entity(void *user, const char *name GN_UNUSED, int is_parame
 
 void gn_xml_read(struct gn_map *m, const char *text, size_t n)
 {
-	GN_CLEANUP(gn_free_p) struct gn_xml *x = gn_alloc(1, sizeof(*x));
 	/* The text is already UTF-8, whatever its XML declaration says. */
 	XML_Parser parser = XML_ParserCreate("UTF-8");
+	struct gn_xml x = { .m = m, .parser = parser };
 
 	if (!parser || n > INT_MAX) {
 		m->diag->no_memory = true;
 		XML_ParserFree(parser);
 		return;
 	}
-	x->m = m;
-	x->parser = parser;
-	XML_SetUserData(parser, x);
+	XML_SetUserData(parser, &x);
 	XML_SetElementHandler(parser, on_start_tag, on_end_tag);
 	XML_SetCharacterDataHandler(parser, on_characters);
 	XML_SetEntityDeclHandler(parser, entity);
-	if (XML_Parse(parser, text, (int)n, XML_TRUE) == XML_STATUS_ERROR && !x->stop)
-		gn_diag_error(m->diag, current_location(x), "invalid XML: %s",
+	if (XML_Parse(parser, text, (int)n, XML_TRUE) == XML_STATUS_ERROR && !x.stop)
+		gn_diag_error(m->diag, current_location(&x), "invalid XML: %s",
 			      XML_ErrorString(XML_GetErrorCode(parser)));
-	else if (!x->stop && !m->n_sites)
+	else if (!x.stop && !m->n_sites)
 		gn_diag_error(m->diag, GN_FILE_START, "the XML file contains no graph with nodes");
 	XML_ParserFree(parser);
-	free(x->state);
+	free(x.state);
 }

@@ -26,8 +26,8 @@ struct gn_xml {
 /* The callbacks for one XML format. Element names are passed without their namespace prefix. @text and
  * @end may be NULL. */
 struct gn_xml_reader {
-	const char *root; /* name of the root element that identifies the format */
-	size_t state;	  /* size of the private state in bytes */
+	const char *roots; /* space-separated names of the root elements that identify the format */
+	size_t state;	   /* size of the private state in bytes */
 	void (*begin)(struct gn_xml *x, const char *name, const char **attributes);
 	/* Called with the text between two tags, trimmed of whitespace and never empty. Returns false
 	 * if the text should be reported as ignored. */
@@ -35,8 +35,7 @@ struct gn_xml_reader {
 	void (*end)(struct gn_xml *x, const char *name);
 };
 
-extern const struct gn_xml_reader gn_graphml_reader, gn_gexf_reader, gn_xgmml_reader, gn_kollaps_reader,
-	gn_sndlib_reader;
+extern const struct gn_xml_reader gn_graphml_reader, gn_gexf_reader, gn_kollaps_reader, gn_sndlib_reader;
 
 /* Report the fatal error @why at the current location and stop the XML parser. */
 void gn_xml_stop(struct gn_xml *x, const char *why);
