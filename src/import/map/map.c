@@ -10,10 +10,8 @@
 
 struct gn_map_site *gn_map_add_site(struct gn_map *m, struct gn_location at)
 {
-	if (gn_grow(&m->sites, m->n_sites, &m->cap_sites, sizeof(*m->sites))) {
-		m->diag->no_memory = true;
+	if (gn_diag_oom(m->diag, !gn_grow(&m->sites, m->n_sites, &m->cap_sites, sizeof(*m->sites))))
 		return NULL;
-	}
 	m->sites[m->n_sites] = (struct gn_map_site){ .label = "", .at = at };
 	return &m->sites[m->n_sites++];
 }
@@ -34,10 +32,8 @@ struct gn_map_link *gn_map_add_link(struct gn_map *m, struct gn_location at)
 {
 	if (!gn_map_links_fit(m, 1, at))
 		return NULL;
-	if (gn_grow(&m->links, m->n_links, &m->cap_links, sizeof(*m->links))) {
-		m->diag->no_memory = true;
+	if (gn_diag_oom(m->diag, !gn_grow(&m->links, m->n_links, &m->cap_links, sizeof(*m->links))))
 		return NULL;
-	}
 	m->links[m->n_links] = (struct gn_map_link){ .at = at, .end_at = { at, at } };
 	return &m->links[m->n_links++];
 }

@@ -99,7 +99,7 @@ static void put_format_comment(const struct gn_map *m, FILE *f)
 static void put_header(const struct gn_map *m, FILE *f)
 {
 	char title[GN_NODE_NAME_MAX + 1];
-	const char *base = strrchr(m->file, '/') ? strrchr(m->file, '/') + 1 : m->file;
+	const char *base = basename(m->file);
 	const char *dot = strrchr(base, '.');
 	GN_CLEANUP(gn_free_p) char *stem = gn_strndup(base, dot ? (size_t)(dot - base) : strlen(base));
 

@@ -162,12 +162,11 @@ static void set_up_vxlan(struct mimi *m, struct mimi_node *n)
 /* ---- nodes ---- */
 
 static const struct type {
-	const char *miminet_name, *kind_name;
+	const char *miminet_name;
 	enum gn_kind kind;
 } types[] = {
-	{ "host", NULL, GN_HOST },	   { "server", NULL, GN_HOST },
-	{ "router", "router", GN_ROUTER }, { "l2_switch", "switch", GN_SWITCH },
-	{ "l1_hub", "hub", GN_HUB },
+	{ "host", GN_HOST },	    { "server", GN_HOST }, { "router", GN_ROUTER },
+	{ "l2_switch", GN_SWITCH }, { "l1_hub", GN_HUB },
 };
 
 /* Return NULL for a text box in the drawing, or after reporting an error. */
@@ -211,8 +210,8 @@ static void add_node(struct mimi *m, const struct gn_yaml *json)
 
 	m->nodes[m->n_nodes++] = (struct mimi_node){ .id = id, .kind = type->kind, .json = json, .out = out };
 	gn_mimi_put(m, out, "name", "%s", id);
-	if (type->kind_name)
-		gn_mimi_put(m, out, "kind", "%s", type->kind_name);
+	if (type->kind != GN_HOST)
+		gn_mimi_put(m, out, "kind", "%s", gn_kind_name(type->kind));
 }
 
 /* ---- edges ---- */

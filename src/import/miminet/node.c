@@ -64,10 +64,8 @@ static void add_prefix(struct mimi *m, struct mimi_node *n, const struct gn_ip *
 void gn_mimi_add_address(struct mimi *m, struct mimi_node *n, const struct mimi_interface *i, struct gn_ip ip,
 			 uint32_t bits)
 {
-	char text[GN_IP_TEXT];
-
 	ip.bits = (uint8_t)bits;
-	gn_mimi_add(m, i->out, "ip", gn_ip_prefix_text(&ip, text));
+	gn_mimi_add(m, i->out, "ip", GN_PREFIX(&ip));
 	add_prefix(m, n, &ip, i);
 }
 
@@ -104,10 +102,8 @@ void gn_mimi_add_route(struct mimi *m, struct mimi_node *n, const struct gn_ip *
 	/* Linux treats this as an on-link route */
 	const bool on_link = near && !gn_ip_compare(&near->ip, via);
 	const char *why = route_error(n, to, via);
-	char network[GN_IP_TEXT], gateway[GN_IP_TEXT];
+	const char *network = GN_PREFIX(to), *gateway = GN_IP(via);
 
-	gn_ip_prefix_text(to, network);
-	gn_ip_text(via, gateway);
 	if (why) {
 		MIMI_WARNING(m, "%s gets no route to %s via %s: %s", n->id, network, gateway, why);
 		return;
@@ -126,7 +122,6 @@ void gn_mimi_add_route(struct mimi *m, struct mimi_node *n, const struct gn_ip *
 /* Remove the interface's addresses, and the node's gateway if it is no longer reachable. */
 void gn_mimi_use_dhcp(struct mimi *m, struct mimi_node *n, struct mimi_interface *i)
 {
-	char text[GN_IP_TEXT];
 	struct gn_ip gateway;
 
 	for (struct mimi_prefix **p = &n->prefixes; *p;) {
@@ -135,12 +130,12 @@ void gn_mimi_use_dhcp(struct mimi *m, struct mimi_node *n, struct mimi_interface
 			continue;
 		}
 		MIMI_WARNING(m, "the DHCP client of %s removes the address %s from %s", n->id,
-			     gn_ip_prefix_text(&(*p)->ip, text), i->name);
+			     GN_PREFIX(&(*p)->ip), i->name);
 		*p = (*p)->next;
 	}
 	if (gn_ip_parse(gn_mimi_get_text(n->out, "gateway"), &gateway) && !gn_mimi_find_subnet(n, &gateway)) {
 		MIMI_WARNING(m, "the DHCP client of %s removes the default gateway %s", n->id,
-			     gn_ip_text(&gateway, text));
+			     GN_IP(&gateway));
 		gn_yaml_remove(n->out, gn_yaml_get(n->out, "gateway"));
 	}
 	gn_mimi_put(m, i->out, "ip", "dhcp");

@@ -12,12 +12,9 @@ struct columns {
 /* Return true if the first word of a column header, as in "source city", is one of @words. */
 static bool header_matches(const char *header, const char *words)
 {
-	char word[24];
-	size_t n = strcspn(header, " _-(["), length = 0;
+	GN_CLEANUP(gn_free_p) char *word = gn_strndup(header, strcspn(header, " _-(["));
 
-	if (n && n < 20)
-		length = (size_t)snprintf(word, sizeof(word), " %.*s ", (int)n, header);
-	return length && strcasestr(words, word);
+	return gn_is_one_of(word, words);
 }
 
 static bool find_ends(const struct gn_table *t, struct columns *c)

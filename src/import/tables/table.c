@@ -236,10 +236,8 @@ static void read_line(struct split *x)
 	}
 	if (x->separator == ' ')
 		x->s = first;
-	if (gn_grow(&t->rows, t->n_rows, &t->cap_rows, sizeof(*t->rows))) {
-		t->m->diag->no_memory = true;
+	if (gn_diag_oom(t->m->diag, !gn_grow(&t->rows, t->n_rows, &t->cap_rows, sizeof(*t->rows))))
 		return;
-	}
 	t->rows[t->n_rows++] = (struct gn_table_row){ .first = t->n_cells, .line = x->line };
 	read_row(x);
 	/* Drop the row if it is empty or is a Markdown header rule such as |---|:--:|. */

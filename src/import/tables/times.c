@@ -238,12 +238,11 @@ void gn_table_read(struct gn_map *m, const char *text, size_t n)
 {
 	struct gn_table table = { .m = m };
 	struct gn_site_times times = { .table = &table };
-	const char *name = strrchr(m->file, '/') ? strrchr(m->file, '/') + 1 : m->file;
 
 	m->measured = true;
 	if (!choose_unit(&table))
 		return;
-	table.one_way_known |= strcasestr(name, "rtt") != NULL;
+	table.one_way_known |= strcasestr(basename(m->file), "rtt") != NULL;
 	if (gn_table_split(&table, text, n)) {
 		if (!gn_times_read_pairs(&times))
 			gn_times_read_matrix(&times);
