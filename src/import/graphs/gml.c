@@ -215,23 +215,17 @@ static void read_value(struct gml *g, enum list list, const char *key, struct gn
 /* Read keys and values up to the end of the list. @from is the location of its opening bracket. */
 static void read_list(struct gml *g, enum list list, struct gn_location from, unsigned depth)
 {
-	for (;;) {
-		next_token(g);
-		if (g->stop || (g->type == TOKEN_END && list == LIST_FILE))
-			return;
-		if (g->type == TOKEN_END) {
-			stop(g, from, "missing ] for the list that starts here");
-			return;
-		}
-		if (g->type == TOKEN_CLOSE && list != LIST_FILE)
-			return;
-		if (g->type != TOKEN_WORD || !is_key(g->text)) {
-			stop(g, g->at, g->type == TOKEN_CLOSE ? "unmatched ]" : "expected a key");
-			return;
-		}
-		const char *key = g->text;
+	const enum token_type last = list == LIST_FILE ? TOKEN_END : TOKEN_CLOSE;
 
-		read_value(g, list, key, g->at, depth);
+	for (next_token(g); !g->stop && g->type != last; next_token(g)) {
+		if (g->type == TOKEN_END)
+			stop(g, from, "missing ] for the list that starts here");
+		else if (g->type == TOKEN_CLOSE)
+			stop(g, g->at, "unmatched ]");
+		else if (g->type != TOKEN_WORD || !is_key(g->text))
+			stop(g, g->at, "expected a key");
+		else
+			read_value(g, list, g->text, g->at, depth);
 	}
 }
 

@@ -335,11 +335,11 @@ void gn_map_connect(struct gn_map *m)
 	if (gn_diag_has_errors(m->diag))
 		return;
 	remove_external_sites(m);
-	if (!m->n_sites)
+	if (!m->n_sites) {
 		gn_diag_error(m->diag, GN_FILE_START,
 			      "every node in this file is marked as external to the network (Internal 0)");
-	if (gn_diag_has_errors(m->diag))
 		return;
+	}
 	drop_loops_and_parallels(m);
 	promote_forwarding_hosts(m);
 	count_hosts_per_site(m);

@@ -56,12 +56,12 @@ static uint32_t add_site(struct gn_site_times *t, const char *name, const char *
 
 uint32_t gn_times_find_site(struct gn_site_times *t, const char *name, bool alike, struct gn_location at)
 {
-	struct gn_map *m = t->table->m;
 	const struct gn_name *found = gn_names_find(&t->sites, name);
-	const char *folded = found ? "" : fold(m, name);
 
 	if (found)
 		return found->first;
+	const char *folded = fold(t->table->m, name);
+
 	found = alike ? gn_names_find(&t->folded, folded) : NULL;
 	if (!found)
 		return add_site(t, name, folded, at);
@@ -82,21 +82,19 @@ void gn_times_add(struct gn_site_times *t, uint32_t from, uint32_t to, size_t ro
 	struct gn_diagnostics *diag = t->table->m->diag;
 	const size_t at = (size_t)from * t->n + to;
 	double ns = 0;
+	const enum gn_cell_kind kind = gn_cell_read(t->table, cell, &ns);
 
 	if (from == to) {
-		t->within_site |= gn_cell_read(t->table, cell, &ns) == GN_CELL_TIME && ns > 0;
+		t->within_site |= kind == GN_CELL_TIME && ns > 0;
 		return;
 	}
-	switch (gn_cell_read(t->table, cell, &ns)) {
-	case GN_CELL_EMPTY:
+	if (kind == GN_CELL_EMPTY)
 		return;
-	case GN_CELL_TEXT:
+	if (kind == GN_CELL_TEXT) {
 		gn_diag_error(diag, gn_cell_location(t->table, row, col),
 			      "expected a time, found \"%s\"; leave the cell empty if the time is unknown",
 			      cell->text);
 		return;
-	case GN_CELL_TIME:
-		break;
 	}
 	if (ns < 0 || ns > longest_ns) {
 		gn_diag_error(diag, gn_cell_location(t->table, row, col),
@@ -135,11 +133,9 @@ static void link_pair(struct gn_site_times *t, uint32_t a, uint32_t b)
 	link->site[0] = a;
 	link->site[1] = b;
 	link->directed = true;
-	link->dir[0] = (struct gn_map_direction){ .given = true,
-						  .has_delay = true,
-						  .delay = (gn_dur)llround(there) };
-	link->dir[1] =
-		(struct gn_map_direction){ .given = true, .has_delay = true, .delay = (gn_dur)llround(back) };
+	link->dir[0] = link->dir[1] = (struct gn_map_direction){ .given = true, .has_delay = true };
+	link->dir[0].delay = (gn_dur)llround(there);
+	link->dir[1].delay = (gn_dur)llround(back);
 }
 
 /* Warn about the assumptions made for the table, and name the options that override them. */
