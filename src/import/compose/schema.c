@@ -360,10 +360,7 @@ static void rewrite_resource(const struct gn_model_scope *s, struct gn_yaml *y)
 	{                                                             \
 		.keys = (names), .type = GN_MODEL_##kind, __VA_ARGS__ \
 	}
-#define SCALAR(names, kind)                              \
-	{                                                \
-		.keys = (names), .type = GN_MODEL_##kind \
-	}
+#define SCALAR(names, kind) KEY(names, kind, .children = NULL)
 #define STRINGS(names, ...) KEY(names, LIST, .children = strings, __VA_ARGS__)
 #define VARIABLES(names)    KEY(names, MAP, .children = variables, .rewrite = rewrite_assignments)
 #define LABELS(names)	    KEY(names, MAP, .children = strings, .rewrite = rewrite_labels)

@@ -74,8 +74,7 @@ static void put_volume(struct gn_translation *t, struct gn_compose_service *s, c
 	else if (!strcmp(type, "volume") && s->shares_volumes)
 		gn_tree_set(t, mount, "source",
 			    GN_TREE_FORMAT(t, "anonymous.%td.%u", s - t->services,
-					   gn_tree_get(s->out, "volumes") ? gn_tree_get(s->out, "volumes")->n
-									  : 0),
+					   gn_tree_get(s->out, "volumes")->n),
 			    y);
 	if (gn_tree_is(y, "read_only", "true"))
 		gn_tree_set(t, mount, "read_only", "true", y);
