@@ -22,15 +22,9 @@ static uint64_t saturating_add(uint64_t t, uint64_t by)
 
 uint64_t gn_first_round(const struct gn_cluster *c, const struct gn_input *in)
 {
-	switch (c->clock) {
-	case GN_CLOCK_ROUNDS:
-		return saturating_add(in->now - in->now % c->period, c->period);
-	case GN_CLOCK_POISSON:
-		return saturating_add(in->now, gn_random_exponential(in->random, c->period));
-	case GN_CLOCK_PERIODIC:
-		break;
-	}
-	return saturating_add(in->now, 1 + random_below(in->random, c->period));
+	if (c->clock == GN_CLOCK_PERIODIC)
+		return saturating_add(in->now, 1 + random_below(in->random, c->period));
+	return gn_next_round(c, in, in->now);
 }
 
 uint64_t gn_next_round(const struct gn_cluster *c, const struct gn_input *in, uint64_t due)
