@@ -272,7 +272,7 @@ static void receive(struct gn_simulation *s, const struct gn_sim_datagram *d)
 
 /* The member may have changed its deadline since this timer was queued, or missed the deadline while it
  * was paused. */
-static void run_timer(struct gn_simulation *s, uint32_t member)
+void gn_sim_events_run_timer(struct gn_simulation *s, uint32_t member)
 {
 	if (tail_of(s, member)->deadline > s->in.now || (s->faults && !gn_sim_faults_runs(s, member)))
 		return;
@@ -338,12 +338,6 @@ void gn_sim_events_arrive_later(struct gn_simulation *s, struct gn_sim_datagram 
 	schedule_datagram(s, s->in.now + later, d);
 }
 
-void gn_sim_events_run_timers(struct gn_simulation *s, uint32_t member)
-{
-	if (tail_of(s, member)->deadline <= s->in.now)
-		run_timer(s, member);
-}
-
 void gn_sim_events_run_timer_early(struct gn_simulation *s, uint32_t member)
 {
 	struct tail *tail = tail_of(s, member);
@@ -351,7 +345,7 @@ void gn_sim_events_run_timer_early(struct gn_simulation *s, uint32_t member)
 	if (tail->deadline == GN_NO_DEADLINE)
 		return;
 	tail->deadline = GN_MIN(tail->deadline, s->in.now);
-	run_timer(s, member);
+	gn_sim_events_run_timer(s, member);
 }
 
 void gn_sim_events_stop(struct gn_simulation *s, uint32_t member)
@@ -457,7 +451,7 @@ static void dispatch(struct gn_simulation *s, uint64_t what)
 		return;
 	}
 	case TIMER:
-		run_timer(s, (uint32_t)(what >> KIND_BITS));
+		gn_sim_events_run_timer(s, (uint32_t)(what >> KIND_BITS));
 		return;
 	case PUBLICATION:
 		gn_sim_publish(s, (uint32_t)(what >> KIND_BITS));

@@ -29,7 +29,7 @@ void gn_sim_events_drop(struct gn_simulation *s, struct gn_sim_datagram *d);
 void gn_sim_events_arrive_later(struct gn_simulation *s, struct gn_sim_datagram *d, gn_dur later);
 
 /* Run the member's timer if it has expired. */
-void gn_sim_events_run_timers(struct gn_simulation *s, uint32_t member);
+void gn_sim_events_run_timer(struct gn_simulation *s, uint32_t member);
 
 /* Run the member's timer, if it has one, as if it expired now. */
 void gn_sim_events_run_timer_early(struct gn_simulation *s, uint32_t member);

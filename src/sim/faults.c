@@ -284,7 +284,7 @@ static void resume(struct gn_simulation *s, uint32_t member)
 		stop_member(s, member, true);
 		return;
 	}
-	gn_sim_events_run_timers(s, member);
+	gn_sim_events_run_timer(s, member);
 	for (uint32_t e = 0; e < s->t->n_events; e++) {
 		if (s->faults->events[e].state == WAITING &&
 		    gn_member_of(s->t, s->t->events[e].node) == member)
