@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
-#include <string.h>
 
 #include "plugin/isolate.h"
 #include "proto/proto.h"
@@ -63,16 +62,12 @@ static int on_progress(void *context, const struct gn_sim_progress *p)
 
 static int write_first_meta(struct gn_store *store, struct gn_err *err)
 {
-	struct tm tm;
-	time_t now = time(NULL);
-	char when[32];
-
-	strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
+	char when[GN_DATE_TEXT];
 	const char *const rows[][2] = {
 		{ "backend", "sim" },
 		{ "version", GN_VERSION },
 		{ "build", gn_exact_version },
-		{ "started_utc", when },
+		{ "started_utc", gn_format_date(when, time(NULL)) },
 		/* Overwritten at the end, so this value remains only if the process is killed. */
 		{ "ended_by", "killed" },
 	};
