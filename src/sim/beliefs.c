@@ -12,7 +12,6 @@ struct report {
 struct gn_sim_beliefs {
 	struct gn_beliefs *all;
 	struct gn_presence presence;
-	bool logs; /* store a row for every belief change */
 	/* Members that restart or resume report beliefs between the actions of one instant. These reports
 	 * are deferred until the ground truth is complete. */
 	bool defers, network_changed;
@@ -30,12 +29,6 @@ static void on_partition(void *context, gn_time t, const uint32_t *part)
 	gn_beliefs_partition(context, t, part);
 }
 
-static int out_of_memory(struct gn_simulation *s)
-{
-	return gn_fail(s->err, -ENOMEM, "out of memory for the membership state of %u members",
-		       s->cluster.members);
-}
-
 int gn_sim_beliefs_init(struct gn_simulation *s)
 {
 	struct gn_sim_beliefs *b;
@@ -44,8 +37,8 @@ int gn_sim_beliefs_init(struct gn_simulation *s)
 		return 0;
 	s->beliefs = b = gn_alloc(1, sizeof(*b));
 	if (gn_beliefs_new(s->cluster.members, s->cluster.n_seeds, &b->all))
-		return out_of_memory(s);
-	b->logs = s->o->store && !s->logs_coverage;
+		return gn_fail(s->err, -ENOMEM, "out of memory for the membership state of %u members",
+			       s->cluster.members);
 	b->presence = (struct gn_presence){
 		.topology = s->t,
 		.store = s->o->store,
@@ -80,7 +73,7 @@ static void record(struct gn_simulation *s, const struct gn_belief *belief)
 	}
 	if (!s->failed)
 		gn_beliefs_change(b->all, s->in.now, s->in.self, belief);
-	if (!s->failed && b->logs)
+	if (!s->failed && s->logs_arrivals)
 		gn_store_belief(s->o->store, gn_node_of(s->t, s->in.self), gn_node_of(s->t, belief->subject),
 				s->in.now, belief);
 }
@@ -156,6 +149,5 @@ void gn_sim_beliefs_end(struct gn_simulation *s)
 	gn_beliefs_settle(b->all);
 	if (s->o->store)
 		gn_store_detections(s->o->store, s->t, b->all);
-	s->result->beliefs = b->all;
-	b->all = NULL;
+	s->result->beliefs = gn_steal_ptr(&b->all);
 }

@@ -180,8 +180,7 @@ static int compare_frames(const void *a, const void *b)
 	return (x->number > y->number) - (x->number < y->number);
 }
 
-static void write_frame(struct gn_sim_capture *c, const struct frame *f, gn_time now, struct gn_store *store,
-			bool write_row)
+static void write_frame(struct gn_sim_capture *c, const struct frame *f, gn_time now, struct gn_store *store)
 {
 	struct gn_packet_row row;
 	const struct gn_packet p = { .t = (int64_t)f->t,
@@ -197,7 +196,7 @@ static void write_frame(struct gn_sim_capture *c, const struct frame *f, gn_time
 				     .data = f->data };
 
 	gn_capture_write(c->file, &p, &row);
-	if (store && write_row)
+	if (store)
 		gn_store_packet(store, &row);
 }
 
@@ -205,13 +204,12 @@ int gn_sim_capture_end(struct gn_sim_capture *c, gn_time now, struct gn_store *s
 {
 	struct gn_capture_counts counts;
 	int r = c->no_memory ? gn_fail(err, -ENOMEM, "out of memory for captured packets") : 0;
-	uint32_t rows = 0;
 
 	if (c->n)
 		qsort(c->frames, c->n, sizeof(*c->frames), compare_frames);
 	/* Paths are simulated ahead of time, so some frames lie after the end of the run. */
 	for (size_t i = 0; !r && i < c->n && c->frames[i].t <= now; i++)
-		write_frame(c, &c->frames[i], now, store, rows++ < GN_PACKET_ROWS);
+		write_frame(c, &c->frames[i], now, i < GN_PACKET_ROWS ? store : NULL);
 	int ended = gn_capture_end(gn_steal_ptr(&c->file), 0, &counts);
 	GN_CLEANUP(gn_free_p) char *warning = gn_capture_missing_warning(&counts);
 

@@ -14,8 +14,7 @@
 #include "topo/topology.h"
 
 struct gn_sim_progress {
-	gn_time now;	/* simulated time since the start of the run, ns */
-	uint64_t steps; /* inputs fed to protocols so far */
+	gn_time now; /* simulated time since the start of the run, ns */
 	/* newest event that is still spreading; numbers of all, published and fully spread events */
 	uint32_t event, n_events, published, complete;
 	uint32_t informed, members;

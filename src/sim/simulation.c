@@ -207,7 +207,6 @@ static void report(struct gn_simulation *s, gn_time now)
 	uint32_t members, knowing = informed(s, event ? event - 1 : 0, &members);
 	const struct gn_sim_progress p = {
 		.now = s->in.now,
-		.steps = s->steps,
 		.event = event,
 		.n_events = s->t->n_events,
 		.published = s->published,
