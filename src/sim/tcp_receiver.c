@@ -19,15 +19,6 @@ struct receive_state {
 	bool ends_message; /* the unread bytes complete a message */
 };
 
-static struct gn_receive_window receive_window_new(gn_time now)
-{
-	return (struct gn_receive_window){ .end = GN_TCP_FIRST_WINDOW,
-					   .measured_at = now,
-					   .buffer = BUFFER_FIRST,
-					   .threshold = GN_TCP_FIRST_WINDOW,
-					   .per_rtt = FIRST_FLIGHT };
-}
-
 static void grow_buffer(struct gn_receive_window *w, uint64_t bytes)
 {
 	w->buffer = GN_MAX(w->buffer, (uint32_t)GN_MIN(bytes, BUFFER_MAX));
@@ -249,7 +240,11 @@ static void on_data(struct gn_sim_streams *all, const struct gn_tcp_packet *p)
 void gn_tcp_open_receiver(const struct gn_sim_streams *all, struct gn_connection *c)
 {
 	c->receiver = (struct gn_tcp_receiver){ .state = GN_TCP_ACCEPTED,
-						.window = receive_window_new(all->s->in.now) };
+						.window = { .end = GN_TCP_FIRST_WINDOW,
+							    .measured_at = all->s->in.now,
+							    .buffer = BUFFER_FIRST,
+							    .threshold = GN_TCP_FIRST_WINDOW,
+							    .per_rtt = FIRST_FLIGHT } };
 }
 
 void gn_tcp_receiver_input(struct gn_sim_streams *all, const struct gn_tcp_packet *p)

@@ -23,13 +23,6 @@ struct ack_sample {
 	uint32_t unacked, next; /* SND.UNA and SND.NXT */
 };
 
-static void congestion_init(struct gn_congestion *c, bool is_cubic)
-{
-	*c = (struct gn_congestion){ .window = GN_TCP_INITIAL_WINDOW,
-				     .threshold = UINT32_MAX,
-				     .is_cubic = is_cubic };
-}
-
 /* ---- HyStart ---- */
 
 /* Return true if closely spaced acknowledgments have filled half of the round trip. */
@@ -704,7 +697,10 @@ void gn_tcp_connect(struct gn_sim_streams *all, struct gn_connection *c)
 	apply_sysctls(all->s->t, c);
 	c->opened = c->sender.stalled = now_of(all);
 	c->sender.wakes = GN_NEVER;
-	congestion_init(&c->sender.congestion, all->s->t->gossip.congestion_control == GN_CUBIC);
+	c->sender.congestion =
+		(struct gn_congestion){ .window = GN_TCP_INITIAL_WINDOW,
+					.threshold = UINT32_MAX,
+					.is_cubic = all->s->t->gossip.congestion_control == GN_CUBIC };
 	if (!c->is_return)
 		send_syn(all, c);
 }
