@@ -26,9 +26,8 @@ struct transfer {
 static void print_received(const union gn_endpoint *from, uint64_t bytes)
 {
 	const struct gn_ip ip = gn_endpoint_ip(from);
-	char text[GN_IP_TEXT];
 
-	gn_app_log("%llu bytes from %s port %u", (unsigned long long)bytes, gn_ip_text(&ip, text),
+	gn_app_log("%llu bytes from %s port %u", (unsigned long long)bytes, GN_IP(&ip),
 		   gn_endpoint_port(from));
 }
 

@@ -50,9 +50,8 @@ static void join_at(struct gn_multicast *g, const struct ifaddrs *a)
 	const struct ip_mreqn request = { .imr_multiaddr.s_addr = htonl(GROUP), .imr_ifindex = (int)index };
 	union gn_endpoint here = { .any = *a->ifa_addr };
 	const struct gn_ip ip = gn_endpoint_ip(&here);
-	char text[GN_IP_TEXT];
+	const char *text = GN_IP(&ip);
 
-	gn_ip_text(&ip, text);
 	if (g->n_interfaces == GN_ARRAY_LEN(g->interfaces) || (g->o->address && strcmp(g->o->address, text)))
 		return;
 	if (!g->n_interfaces && !g->o->name)

@@ -343,13 +343,12 @@ static struct gn_share_response post_register(void *context, const struct gn_sha
 	const json_t *list = json_object_get(q->body, "hash_ids");
 	struct gn_sha256 *hashes = port >= 1 && port <= UINT16_MAX ? read_hashes(list) : NULL;
 	struct gn_authority at;
-	char ip[GN_IP_TEXT];
 
 	if (!hashes)
 		return gn_share_error(400, "expected {\"port\": 1 to 65535, \"hash_ids\": [up to "
 					   "100000 hashes]} as the registration; " GN_HASH_SYNTAX);
-	snprintf(at.text, sizeof(at.text), q->from.family == AF_INET6 ? "[%s]:%d" : "%s:%d",
-		 gn_ip_text(&q->from, ip), (int)port);
+	snprintf(at.text, sizeof(at.text), q->from.family == AF_INET6 ? "[%s]:%d" : "%s:%d", GN_IP(&q->from),
+		 (int)port);
 	json_t *receipt = registry_put(&s->registry, &at, hashes, json_array_size(list));
 
 	return receipt ? gn_share_ok(receipt)
