@@ -29,14 +29,10 @@ static const char *duration(char out[GN_NUMBER_MAX], sqlite3_stmt *q, int column
 	return ns ? gn_duration(out, ns) : "0";
 }
 
-/* Print the untrusted text of a column in at most @columns characters. Return: their number. */
-static int print_text(FILE *f, sqlite3_stmt *q, int column, size_t columns)
-{
-	GN_CLEANUP(gn_free_p) char *printable = gn_printable(gn_db_string(q, column), columns);
-
-	fputs(printable, f);
-	return gn_text_columns(printable);
-}
+/* Format a column for display, in a buffer that lasts until the end of the enclosing block. */
+#define DURATION_AT(q, column) duration((char[GN_NUMBER_MAX]){ 0 }, q, column)
+#define NAME_AT(q, column)     GN_PRINTABLE(gn_db_string(q, column), NAME_COLUMNS)
+#define TEXT_AT(q, column)     GN_PRINTABLE(gn_db_string(q, column), TEXT_COLUMNS)
 
 /* Call @print for the first @limit rows of a query, and count the others. The query may use @limit as ?1. */
 static int print_rows(sqlite3 *db, FILE *f, const char *sql, size_t limit, const char *table,
@@ -113,37 +109,32 @@ static const char faults[] = LABELED
 /* Format the length of an outage, with the marks for a lower bound and for an ambiguous cause. */
 static const char *outage_text(char out[GN_NUMBER_MAX + 2], sqlite3_stmt *q, int column)
 {
-	char text[GN_NUMBER_MAX];
-
 	snprintf(out, GN_NUMBER_MAX + 2, "%s%s%s", sqlite3_column_int(q, OPEN) ? ">" : "",
-		 duration(text, q, column), sqlite3_column_int(q, AMBIGUOUS) ? "?" : "");
+		 DURATION_AT(q, column), sqlite3_column_int(q, AMBIGUOUS) ? "?" : "");
 	return out;
 }
 
 static void print_impact(FILE *f, sqlite3_stmt *q, int width)
 {
-	char before[GN_NUMBER_MAX], after[GN_NUMBER_MAX], outage[GN_NUMBER_MAX + 2];
+	const char *client = NAME_AT(q, CLIENT);
+	char outage[GN_NUMBER_MAX + 2];
 
-	fputs("  ", f);
-	const int used = print_text(f, q, CLIENT, NAME_COLUMNS);
-
-	fprintf(f, "%*s  %9s", width - used, "",
+	fprintf(f, "  %s%*s  %9s", client, width - gn_text_columns(client), "",
 		sqlite3_column_int(q, ONGOING) ? "ongoing" : outage_text(outage, q, OUTAGE));
 	if (sqlite3_column_int(q, SEVERAL))
 		fprintf(f, "  %9s  %5d", outage_text(outage, q, LONGEST), sqlite3_column_int(q, COUNT));
-	fprintf(f, "  %6" PRId64 "  %10s  %9s", (int64_t)sqlite3_column_int64(q, ERRORS),
-		duration(before, q, BEFORE), duration(after, q, AFTER));
+	fprintf(f, "  %6lld  %10s  %9s", sqlite3_column_int64(q, ERRORS), DURATION_AT(q, BEFORE),
+		DURATION_AT(q, AFTER));
 }
 
 static void print_reads(FILE *f, sqlite3_stmt *q)
 {
-	char stale[48] = "-", staleness[GN_NUMBER_MAX];
+	char stale[48] = "-";
 
 	if (sqlite3_column_int64(q, READS))
 		snprintf(stale, sizeof(stale), "%.0f of %.0f", sqlite3_column_double(q, STALE),
 			 sqlite3_column_double(q, READS));
-	fprintf(f, "  %12s  %9s", stale,
-		sqlite3_column_int64(q, READS) ? duration(staleness, q, STALENESS) : "-");
+	fprintf(f, "  %12s  %9s", stale, sqlite3_column_int64(q, READS) ? DURATION_AT(q, STALENESS) : "-");
 }
 
 static void print_fault(FILE *f, sqlite3_stmt *q)
@@ -152,7 +143,7 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 	const int clients = GN_MIN(GN_MAX(sqlite3_column_int(q, CLIENTS), 6), NAME_COLUMNS);
 	const bool has_clients = !gn_db_is_null(q, CLIENTS), has_states = sqlite3_column_int(q, STATES);
 	const int row = sqlite3_column_int(q, ROW), omitted = sqlite3_column_int(q, ROWS) - FAULT_ROWS;
-	char text[GN_NUMBER_MAX];
+	const char *title = GN_PRINTABLE(gn_db_string(q, TITLE), TITLE_COLUMNS);
 
 	if (row == 1) {
 		fprintf(f, "%-*s", sqlite3_column_int(q, TIMES) + 4 + titles, "fault");
@@ -164,14 +155,13 @@ static void print_fault(FILE *f, sqlite3_stmt *q)
 		fputs(has_states ? "  all agree after\n" : "\n", f);
 	}
 	fprintf(f, "%*.1f s  ", sqlite3_column_int(q, TIMES), seconds(q, AT));
-	fprintf(f, "%*s", titles - print_text(f, q, TITLE, TITLE_COLUMNS), "");
+	fprintf(f, "%s%*s", title, titles - gn_text_columns(title), "");
 	if (has_clients)
 		print_impact(f, q, clients);
 	if (sqlite3_column_int(q, MODELS))
 		print_reads(f, q);
 	if (has_states)
-		fprintf(f, "  %15s",
-			gn_db_is_null(q, NEVER) ? duration(text, q, AGREED) : gn_db_text(q, NEVER));
+		fprintf(f, "  %15s", gn_db_is_null(q, NEVER) ? DURATION_AT(q, AGREED) : gn_db_text(q, NEVER));
 	fputc('\n', f);
 	if (row == FAULT_ROWS && omitted > 0)
 		fprintf(f, "  and %d more that are no worse; see the table impact\n", omitted);
@@ -184,13 +174,8 @@ static const char ambiguous_outages[] = LABELED
 
 static void print_ambiguous(FILE *f, sqlite3_stmt *q)
 {
-	char text[GN_NUMBER_MAX];
-
-	fputs("? the outage of ", f);
-	print_text(f, q, 0, NAME_COLUMNS);
-	fprintf(f, " at %.2f s for %s may be due to ", seconds(q, 1), duration(text, q, 2));
-	print_text(f, q, 3, TEXT_COLUMNS);
-	fputc('\n', f);
+	fprintf(f, "? the outage of %s at %.2f s for %s may be due to %s\n", NAME_AT(q, 0), seconds(q, 1),
+		DURATION_AT(q, 2), TEXT_AT(q, 3));
 }
 
 /* ---- other outages, lost writes and leaders ---- */
@@ -201,14 +186,11 @@ static const char other_outages[] = LABELED
 
 static void print_outage(FILE *f, sqlite3_stmt *q)
 {
-	char text[GN_NUMBER_MAX];
 	const int64_t errors = sqlite3_column_int64(q, 4);
 
-	fputs("outage without a fault: ", f);
-	print_text(f, q, 0, NAME_COLUMNS);
-	fprintf(f, " at %.2f s for %s%s, %" PRId64 " error%s\n", seconds(q, 1),
-		sqlite3_column_int(q, 3) ? "" : "more than ", duration(text, q, 2), errors,
-		errors == 1 ? "" : "s");
+	fprintf(f, "outage without a fault: %s at %.2f s for %s%s, %" PRId64 " error%s\n", NAME_AT(q, 0),
+		seconds(q, 1), sqlite3_column_int(q, 3) ? "" : "more than ", DURATION_AT(q, 2), errors,
+		gn_plural(errors));
 }
 
 static const char durability[] =
@@ -220,15 +202,12 @@ static void print_durability(FILE *f, sqlite3_stmt *q)
 {
 	const int64_t unverified = sqlite3_column_int64(q, 3);
 
-	fputs(gn_db_is_null(q, 0) ? "acknowledged writes" : "acknowledged writes of ", f);
-	print_text(f, q, 0, NAME_COLUMNS);
-	fprintf(f, " lost: %s of %" PRId64, gn_db_is_null(q, 1) ? "unknown" : gn_db_text(q, 1),
-		(int64_t)sqlite3_column_int64(q, 2));
+	fprintf(f, "acknowledged writes%s%s lost: %s of %lld", gn_db_is_null(q, 0) ? "" : " of ",
+		NAME_AT(q, 0), gn_db_is_null(q, 1) ? "unknown" : gn_db_text(q, 1),
+		sqlite3_column_int64(q, 2));
 	if (unverified && !gn_db_is_null(q, 1))
 		fprintf(f, "; %" PRId64 " could not be read back", unverified);
-	fputs(gn_db_is_null(q, 4) ? "" : ": ", f);
-	print_text(f, q, 4, TEXT_COLUMNS);
-	fputc('\n', f);
+	fprintf(f, "%s%s\n", gn_db_is_null(q, 4) ? "" : ": ", TEXT_AT(q, 4));
 }
 
 static const char incomplete[] =
@@ -237,8 +216,8 @@ static const char incomplete[] =
 
 static void print_incomplete(FILE *f, sqlite3_stmt *q)
 {
-	fprintf(f, "  but %s lacks %d of the values of %s\n", GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS),
-		sqlite3_column_int(q, 1), GN_PRINTABLE(gn_db_string(q, 2), NAME_COLUMNS));
+	fprintf(f, "  but %s lacks %d of the values of %s\n", NAME_AT(q, 0), sqlite3_column_int(q, 1),
+		NAME_AT(q, 2));
 }
 
 /* A pass says nothing about a store that syncs a write within that time of its acknowledgment. */
@@ -261,8 +240,7 @@ static void print_youngest_write(sqlite3 *db, FILE *f)
 		return;
 	GN_EACH_OPTIONAL_ROW (q, db, youngest_write, GN_NO_ARGS)
 		fprintf(f, "the youngest write was acknowledged %s before \"%s\"\n",
-			GN_DURATION(sqlite3_column_int64(q, 0)),
-			GN_PRINTABLE(gn_db_string(q, 1), TEXT_COLUMNS));
+			GN_DURATION(sqlite3_column_int64(q, 0)), TEXT_AT(q, 1));
 }
 
 static int print_histories(sqlite3 *db, FILE *f, struct gn_err *err)
@@ -285,10 +263,8 @@ static void print_lost_series(FILE *f, sqlite3_stmt *q)
 {
 	const int64_t n = sqlite3_column_int64(q, 1);
 
-	fprintf(f, "  %" PRId64 " of ", n);
-	print_text(f, q, 0, NAME_COLUMNS);
-	fputs(gn_db_is_null(q, 4) ? ", acknowledged" : ", acknowledged by ", f);
-	print_text(f, q, 4, NAME_COLUMNS);
+	fprintf(f, "  %" PRId64 " of %s, acknowledged%s%s", n, NAME_AT(q, 0),
+		gn_db_is_null(q, 4) ? "" : " by ", NAME_AT(q, 4));
 	if (n == 1)
 		fprintf(f, " at %.2f s\n", seconds(q, 2));
 	else
@@ -301,12 +277,11 @@ static const char lost_by_fault[] =
 
 static void print_lost_by_fault(FILE *f, sqlite3_stmt *q)
 {
-	fprintf(f, "  %.0f due to %s", sqlite3_column_double(q, 0),
-		gn_db_is_null(q, 1) ? "no known fault\n" : "");
+	fprintf(f, "  %.0f due to ", sqlite3_column_double(q, 0));
 	if (gn_db_is_null(q, 1))
-		return;
-	print_text(f, q, 1, TEXT_COLUMNS);
-	fprintf(f, " at %.2f s\n", seconds(q, 2));
+		fputs("no known fault\n", f);
+	else
+		fprintf(f, "%s at %.2f s\n", TEXT_AT(q, 1), seconds(q, 2));
 }
 
 static const char late_agreement[] =
@@ -315,11 +290,7 @@ static const char late_agreement[] =
 
 static void print_late_agreement(FILE *f, sqlite3_stmt *q)
 {
-	char text[GN_NUMBER_MAX];
-
-	fprintf(f, "all agree %s after the end of ", duration(text, q, 1));
-	print_text(f, q, 0, TEXT_COLUMNS);
-	fputc('\n', f);
+	fprintf(f, "all agree %s after the end of %s\n", DURATION_AT(q, 1), TEXT_AT(q, 0));
 }
 
 static const char leadership[] =
@@ -329,16 +300,13 @@ static const char leadership[] =
 static void print_leaders(FILE *f, sqlite3_stmt *q)
 {
 	const int64_t leaders = sqlite3_column_int64(q, 2);
-	char text[GN_NUMBER_MAX];
 
 	if (leaders)
-		fprintf(f, "%" PRId64 " leader%s instead of %d", leaders, leaders == 1 ? "" : "s",
-			sqlite3_column_int(q, 5));
+		fprintf(f, "%" PRId64 " leader%s instead of %d at %.2f s for %s: %s", leaders,
+			gn_plural(leaders), sqlite3_column_int(q, 5), seconds(q, 0), DURATION_AT(q, 1),
+			TEXT_AT(q, 3));
 	else
-		fputs("no leader", f);
-	fprintf(f, " at %.2f s for %s%s", seconds(q, 0), duration(text, q, 1), leaders ? ": " : "");
-	if (leaders)
-		print_text(f, q, 3, TEXT_COLUMNS);
+		fprintf(f, "no leader at %.2f s for %s", seconds(q, 0), DURATION_AT(q, 1));
 	fputs(sqlite3_column_int(q, 4) ? "\n" : " (within the polling resolution)\n", f);
 }
 
@@ -362,13 +330,10 @@ static const char clients[] =
 
 static void print_client(FILE *f, sqlite3_stmt *q)
 {
-	char p50[GN_NUMBER_MAX], p99[GN_NUMBER_MAX];
-
-	fputs("client ", f);
-	print_text(f, q, 0, NAME_COLUMNS);
-	fprintf(f, ": %.0f requests, %.0f failed", sqlite3_column_double(q, 1), sqlite3_column_double(q, 2));
+	fprintf(f, "client %s: %.0f requests, %.0f failed", NAME_AT(q, 0), sqlite3_column_double(q, 1),
+		sqlite3_column_double(q, 2));
 	if (!gn_db_is_null(q, 3))
-		fprintf(f, "; latency p50 %s, p99 %s", duration(p50, q, 3), duration(p99, q, 4));
+		fprintf(f, "; latency p50 %s, p99 %s", DURATION_AT(q, 3), DURATION_AT(q, 4));
 	fputc('\n', f);
 }
 
@@ -381,11 +346,7 @@ static const char targets[] =
 
 static void print_targets(FILE *f, sqlite3_stmt *q)
 {
-	fputs("the requests of ", f);
-	print_text(f, q, 0, NAME_COLUMNS);
-	fputs(" went to ", f);
-	print_text(f, q, 1, TEXT_COLUMNS);
-	fputc('\n', f);
+	fprintf(f, "the requests of %s went to %s\n", NAME_AT(q, 0), TEXT_AT(q, 1));
 }
 
 /* A target that has never served may be a standby, or broken from the start. */
@@ -395,10 +356,8 @@ static const char unserved[] =
 
 static void print_unserved(FILE *f, sqlite3_stmt *q)
 {
-	fprintf(f, "the audit of %s never succeeded at %s: %s\n",
-		GN_PRINTABLE(gn_db_string(q, 0), NAME_COLUMNS),
-		GN_PRINTABLE(gn_db_string(q, 1), NAME_COLUMNS),
-		GN_PRINTABLE(gn_db_string(q, 2), TEXT_COLUMNS));
+	fprintf(f, "the audit of %s never succeeded at %s: %s\n", NAME_AT(q, 0), NAME_AT(q, 1),
+		TEXT_AT(q, 2));
 }
 
 /* A client that mostly fails is probably misconfigured, so its most frequent error is shown. */
@@ -410,13 +369,8 @@ static const char failing[] =
 
 static void print_failing(FILE *f, sqlite3_stmt *q)
 {
-	fputs("most requests of ", f);
-	print_text(f, q, 0, NAME_COLUMNS);
-	fputs(" failed: ", f);
-	print_text(f, q, 1, NAME_COLUMNS);
-	fputs(gn_db_is_null(q, 2) ? "" : ": ", f);
-	print_text(f, q, 2, TEXT_COLUMNS);
-	fputc('\n', f);
+	fprintf(f, "most requests of %s failed: %s%s%s\n", NAME_AT(q, 0), NAME_AT(q, 1),
+		gn_db_is_null(q, 2) ? "" : ": ", TEXT_AT(q, 2));
 }
 
 int gn_service_print(sqlite3 *db, FILE *f, struct gn_err *err)
