@@ -61,10 +61,10 @@ char *gn_absence_text(const char *what, const char *node, int64_t t)
 	return text;
 }
 
-static char *name_of(sqlite3_stmt *q, const char *what)
+static char *name_of(sqlite3_stmt *q)
 {
-	const int64_t t = sqlite3_column_int64(q, 2);
-	GN_CLEANUP(gn_free_p) char *text = gn_absence_text(what, gn_db_text(q, 1), t);
+	GN_CLEANUP(gn_free_p)
+	char *text = gn_absence_text(gn_db_text(q, 0), gn_db_text(q, 1), sqlite3_column_int64(q, 2));
 
 	if (gn_db_is_null(q, 3))
 		return gn_steal_ptr(&text);
@@ -83,7 +83,7 @@ static int read_absences(sqlite3 *db, struct absences *a, struct gn_err *err)
 
 	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
 		*GN_APPEND(a->all, a->n, a->cap) = (struct absence){
-			.name = name_of(q, gn_db_text(q, 0)),
+			.name = name_of(q),
 			.kind = kind_of(gn_db_text(q, 0)),
 			.changed = sqlite3_column_int64(q, 4),
 			.all = sqlite3_column_int64(q, 5),
@@ -94,11 +94,9 @@ static int read_absences(sqlite3 *db, struct absences *a, struct gn_err *err)
 
 static void print_row(FILE *f, const char *name, int width, const char *changed, const int64_t times[TIMES])
 {
-	char text[GN_NUMBER_MAX];
-
 	fprintf(f, "%-*s  %13s", width, name, changed);
 	for (int i = 0; i < TIMES; i++)
-		fprintf(f, "  %9s", times[i] ? gn_duration(text, times[i]) : "at once");
+		fprintf(f, "  %9s", times[i] ? GN_DURATION(times[i]) : "at once");
 	fputc('\n', f);
 }
 
@@ -219,13 +217,12 @@ static void print_unknown(FILE *f, sqlite3 *db)
 static void print_join_time(FILE *f, sqlite3 *db)
 {
 	const int64_t t = gn_run_meta_int(db, "acquainted_ns", -1);
-	char text[GN_NUMBER_MAX];
 
 	if (gn_run_meta_int(db, "join", 0))
 		fprintf(f, "join: %s%s\n",
 			t < 0 ? "the members never all discovered each other"
 			      : "all members had discovered each other after ",
-			t < 0 ? "" : gn_duration(text, t));
+			t < 0 ? "" : GN_DURATION(t));
 }
 
 int gn_detection_print(sqlite3 *db, FILE *f, struct gn_err *err)

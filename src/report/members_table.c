@@ -220,13 +220,12 @@ static const char *name_of(const struct table *t, const struct line *line, char 
 
 static void print_header(const struct table *t, FILE *f, int width)
 {
-	char at[GN_NUMBER_MAX];
 	uint32_t present = 0;
 
 	for (uint32_t m = 0; m < t->run.n; m++)
 		present += t->run.absence[m] == GN_PRESENT;
 	fprintf(f, "%s%s, %u of %u members are there", t->so_far ? "so far" : "after ",
-		t->so_far ? "" : gn_duration(at, (int64_t)t->at), present, t->run.n);
+		t->so_far ? "" : GN_DURATION((int64_t)t->at), present, t->run.n);
 	if (t->of != GN_NO_MEMBER && t->run.absence[t->of] != GN_PRESENT)
 		fprintf(f, "; %s is %s, and these were its last beliefs", t->run.names[t->of],
 			gn_presence_name((enum gn_member_status)t->run.absence[t->of]));
@@ -312,7 +311,6 @@ static int64_t latest(sqlite3 *db)
  * was killed has no end time. */
 static int find_time(struct table *t, sqlite3 *db, struct gn_err *err)
 {
-	char end[GN_NUMBER_MAX];
 	const int64_t ended = gn_run_meta_int(db, "ended_ns", -1);
 
 	t->at = t->wanted->at;
@@ -322,7 +320,7 @@ static int find_time(struct table *t, sqlite3 *db, struct gn_err *err)
 		t->at = (gn_time)ended;
 	else if (t->at > (gn_time)ended)
 		return gn_fail(err, -EINVAL, "the time given with --at is too late: the run ended after %s",
-			       gn_duration(end, ended));
+			       GN_DURATION(ended));
 	return 0;
 }
 

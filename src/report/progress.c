@@ -62,9 +62,9 @@ static void studying_parts(struct line *l, const struct gn_status *s)
 	if (s->total)
 		part(l, ", %" PRIu32 " of %" PRIu32 " runs", s->done, s->total);
 	else
-		part(l, ", %" PRIu32 " run%s", s->done, s->done == 1 ? "" : "s");
+		part(l, ", %" PRIu32 " run%s", s->done, gn_plural(s->done));
 	if (s->findings)
-		part(l, ", %" PRIu32 " finding%s", s->findings, s->findings == 1 ? "" : "s");
+		part(l, ", %" PRIu32 " finding%s", s->findings, gn_plural(s->findings));
 	if (s->left_seconds >= 0)
 		clock_part(l, s->left_seconds);
 }

@@ -23,6 +23,15 @@
 
 enum { NARROWEST = 40 }; /* a narrower terminal breaks the lines itself */
 
+/* A counter that cannot be read is returned as empty and is not printed. */
+static struct gn_run_counter counter(sqlite3 *db, const char *key)
+{
+	struct gn_run_counter c = { 0 };
+
+	gn_run_counter(db, key, &c, NULL);
+	return c;
+}
+
 /* ---- resources and traffic ---- */
 
 enum { GROUPS_SHOWN = 8, SERVICES_SHOWN = 5, NAME_COLUMNS = 24 };
@@ -46,7 +55,6 @@ static void print_groups(sqlite3 *db, FILE *f)
 	int row = 0;
 
 	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
-
 		if (row == GROUPS_SHOWN) {
 			fprintf(f, "(%d more in the table \"resource\")\n", sqlite3_column_int(q, 6) - row);
 			return;
@@ -121,10 +129,8 @@ static void print_gaps(sqlite3 *db, FILE *f)
 /* Print the section, if the run has samples and any node has a program. */
 static void print_usage(sqlite3 *db, FILE *f)
 {
-	struct gn_run_counter programs = { 0 };
-
 	/* Only the nodes with a program have this counter. */
-	if (gn_run_counter(db, "packets_sent", &programs, NULL) || !programs.nodes)
+	if (!counter(db, "packets_sent").nodes)
 		return;
 	print_groups(db, f);
 	print_services(db, f);
@@ -151,11 +157,9 @@ static int read_events(sqlite3 *db, struct gn_spreads *t, struct gn_err *err)
 static void print_row(FILE *f, const char *name, int pad, const char *informed,
 		      const int64_t t[GN_SPREAD_TIMES])
 {
-	char text[GN_NUMBER_MAX];
-
 	fprintf(f, "%s%*s  %13s", name, pad, "", informed);
 	for (int i = 0; i < GN_SPREAD_TIMES; i++)
-		fprintf(f, "  %9s", gn_duration(text, t[i]));
+		fprintf(f, "  %9s", GN_DURATION(t[i]));
 	fputc('\n', f);
 }
 
@@ -236,15 +240,6 @@ static void print_events(FILE *f, struct gn_spreads *t)
 
 /* ---- costs and warnings ---- */
 
-/* A counter that cannot be read is returned as empty and is not printed. */
-static struct gn_run_counter counter(sqlite3 *db, const char *key)
-{
-	struct gn_run_counter c = { 0 };
-
-	gn_run_counter(db, key, &c, NULL);
-	return c;
-}
-
 /* Print the traffic per node, from the per-node counters or else from the run's totals. */
 static void print_sent(FILE *f, sqlite3 *db)
 {
@@ -253,21 +248,20 @@ static void print_sent(FILE *f, sqlite3 *db)
 	double members = (double)gn_run_meta_int(db, "members", 0);
 	int64_t all = gn_run_meta_int(db, "datagrams", -1);
 	const char *unit = gn_run_has_streams(db) ? "messages" : "datagrams";
-	char a[GN_NUMBER_MAX], b[GN_NUMBER_MAX];
 
 	if (datagrams.nodes) {
 		fprintf(f, "sent per node: %.1f %s (at most %.0f)", datagrams.sum / (double)datagrams.nodes,
 			unit, datagrams.max);
 		if (bytes.nodes)
-			fprintf(f, ", %s (at most %s)", gn_bytes(a, bytes.sum / (double)bytes.nodes),
-				gn_bytes(b, bytes.max));
+			fprintf(f, ", %s (at most %s)", GN_BYTES(bytes.sum / (double)bytes.nodes),
+				GN_BYTES(bytes.max));
 		fputc('\n', f);
 	} else if (packets.nodes) {
 		fprintf(f, "sent per node: %.1f packets (at most %.0f)\n",
 			packets.sum / (double)packets.nodes, packets.max);
 	} else if (all >= 0 && members > 0) {
 		fprintf(f, "sent per node: %.1f %s, %s\n", (double)all / members, unit,
-			gn_bytes(a, (double)gn_run_meta_int(db, "bytes", 0) / members));
+			GN_BYTES((double)gn_run_meta_int(db, "bytes", 0) / members));
 	}
 }
 
@@ -276,18 +270,17 @@ static void print_costs(FILE *f, sqlite3 *db)
 	struct gn_run_counter late = counter(db, "timer_lateness_p99_ns");
 	int64_t all = gn_run_meta_int(db, "timer_lateness_p99_ns", INT64_MAX);
 	int64_t fan_out = gn_run_meta_int(db, "largest_fan_out", -1);
-	char a[GN_NUMBER_MAX];
 
 	print_sent(f, db);
 	if (fan_out >= 0 && !gn_run_has_streams(db))
 		fprintf(f, "maximum per node and round: %" PRId64 " sent unsolicited, %" PRId64 " received\n",
 			fan_out, gn_run_meta_int(db, "largest_in_degree", 0));
-	if (all != INT64_MAX)
-		fprintf(f, "timers late by, p99: %s", gn_duration(a, all));
-	if (all != INT64_MAX && late.nodes)
-		fprintf(f, " (worst node %s)", gn_duration(a, (int64_t)late.max));
-	if (all != INT64_MAX)
-		fputc('\n', f);
+	if (all == INT64_MAX)
+		return;
+	fprintf(f, "timers late by, p99: %s", GN_DURATION(all));
+	if (late.nodes)
+		fprintf(f, " (worst node %s)", GN_DURATION((int64_t)late.max));
+	fputc('\n', f);
 }
 
 /* Print the metrics that Maelstrom's broadcast exercises ask for. */
@@ -296,7 +289,6 @@ static void print_messages(FILE *f, sqlite3 *db, const struct gn_spreads *t)
 	const struct gn_run_counter sent = counter(db, "messages_sent");
 	size_t lost = 0;
 	int64_t longest = 0;
-	char a[GN_NUMBER_MAX];
 
 	if (!sent.nodes || !t->n)
 		return;
@@ -309,7 +301,7 @@ static void print_messages(FILE *f, sqlite3 *db, const struct gn_spreads *t)
 	fprintf(f,
 		"messages between nodes: %.1f per value; maximum time to reach "
 		"all nodes: %s; lost: %zu of %zu values\n",
-		sent.sum / (double)t->n, gn_duration(a, longest), lost, t->n);
+		sent.sum / (double)t->n, GN_DURATION(longest), lost, t->n);
 }
 
 /* Test whether the fidelity check found the metric @what consistent with the topology file. */
