@@ -56,25 +56,22 @@ static void print_rejected(sqlite3 *db, FILE *f)
 
 static void print_tunnels(sqlite3 *db, FILE *f)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	static const char sql[] =
+		"SELECT sum(frames), sum(lost), sum(late), max(lateness_max_ns) FROM tunnel GROUP BY NULL";
 
-	if (gn_db_select_one(
-		    db,
-		    "SELECT count(*), sum(frames), sum(lost), sum(late), max(lateness_max_ns) FROM tunnel",
-		    GN_NO_ARGS, &q, NULL) ||
-	    !sqlite3_column_int64(q, 0))
-		return;
-	if (gn_db_is_null(q, 1)) {
-		fputs("tunnels: the frames are unknown, because not all machines reported their counters\n",
-		      f);
-		return;
+	GN_EACH_OPTIONAL_ROW (q, db, sql, GN_NO_ARGS) {
+		if (gn_db_is_null(q, 0)) {
+			fputs("tunnels: the frames are unknown, because not all machines reported their counters\n",
+			      f);
+			return;
+		}
+		fprintf(f, "tunnels: %lld frames, %lld lost, %lld late", sqlite3_column_int64(q, 0),
+			sqlite3_column_int64(q, 1), sqlite3_column_int64(q, 2));
+		if (sqlite3_column_int64(q, 2))
+			fprintf(f, " (by at most %s)", GN_DURATION(gn_db_time(q, 3)));
+		print_rejected(db, f);
+		fputc('\n', f);
 	}
-	fprintf(f, "tunnels: %lld frames, %lld lost, %lld late", sqlite3_column_int64(q, 1),
-		sqlite3_column_int64(q, 2), sqlite3_column_int64(q, 3));
-	if (sqlite3_column_int64(q, 3))
-		fprintf(f, " (by at most %s)", GN_DURATION(gn_db_time(q, 4)));
-	print_rejected(db, f);
-	fputc('\n', f);
 }
 
 void gn_machines_print(sqlite3 *db, FILE *f)

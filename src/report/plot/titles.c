@@ -67,7 +67,10 @@ static void describe_ideal(FILE *f, sqlite3 *db)
 /* Describe the range of the parameters of all shaped links. */
 static void describe_links(FILE *f, sqlite3 *db)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
+	static const char ranges[] =
+		"SELECT min(delay_ns), max(delay_ns), min(jitter_ns), max(jitter_ns), min(loss), max(loss),"
+		" min(rate_bps), max(rate_bps) FROM link"
+		" WHERE delay_ns > 0 OR jitter_ns > 0 OR loss > 0 OR rate_bps > 0 GROUP BY NULL";
 	struct list l = { .f = f };
 
 	if (gn_run_meta_int(db, "network_delay_ns", -1) >= 0) {
@@ -77,21 +80,15 @@ static void describe_links(FILE *f, sqlite3 *db)
 	/* Results of older versions lack the column. */
 	const bool traced = gn_db_number(db, "SELECT 1 FROM link WHERE trace IS NOT NULL", GN_NO_ARGS);
 
-	if (gn_db_select_one(
-		    db,
-		    "SELECT count(*), min(delay_ns), max(delay_ns), min(jitter_ns), max(jitter_ns), min(loss),"
-		    " max(loss), min(rate_bps), max(rate_bps) FROM link"
-		    " WHERE delay_ns > 0 OR jitter_ns > 0 OR loss > 0 OR rate_bps > 0",
-		    GN_NO_ARGS, &q, NULL) ||
-	    !sqlite3_column_int64(q, 0)) {
-		fputs(traced ? "; links with traces" : "; links not shaped", f);
+	GN_EACH_OPTIONAL_ROW (q, db, ranges, GN_NO_ARGS) {
+		fputs(traced ? "; links with traces, one way" : "; links, one way", f);
+		duration_item(&l, "delay", sqlite3_column_int64(q, 0), sqlite3_column_int64(q, 1));
+		duration_item(&l, "jitter", sqlite3_column_int64(q, 2), sqlite3_column_int64(q, 3));
+		loss_item(&l, sqlite3_column_double(q, 4), sqlite3_column_double(q, 5));
+		rate_item(&l, sqlite3_column_double(q, 6), sqlite3_column_double(q, 7));
 		return;
 	}
-	fputs(traced ? "; links with traces, one way" : "; links, one way", f);
-	duration_item(&l, "delay", sqlite3_column_int64(q, 1), sqlite3_column_int64(q, 2));
-	duration_item(&l, "jitter", sqlite3_column_int64(q, 3), sqlite3_column_int64(q, 4));
-	loss_item(&l, sqlite3_column_double(q, 5), sqlite3_column_double(q, 6));
-	rate_item(&l, sqlite3_column_double(q, 7), sqlite3_column_double(q, 8));
+	fputs(traced ? "; links with traces" : "; links not shaped", f);
 }
 
 /* For a membership protocol, list the parameters that the topology file sets, such as ", suspicion_mult
