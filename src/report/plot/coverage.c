@@ -10,13 +10,13 @@
 #include "report/plot/plot.h"
 #include "store/curves.h"
 #include "store/reader.h"
-#include "util/err.h"
+#include "util/arena.h"
 
 /* ---- markers, such as "kill n7", for the faults that were injected while an event was spreading ---- */
 
 struct fault_mark {
 	int64_t event, t; /* event ID; time in ns since the event was published */
-	char *text;	  /* label such as "kill n7" */
+	const char *text; /* label such as "kill n7" */
 	size_t others;	  /* number of further faults merged into this marker */
 };
 
@@ -25,20 +25,10 @@ struct fault_marks {
 	size_t n, cap;
 };
 
-static void fault_marks_done(struct fault_marks *m)
-{
-	for (size_t i = 0; i < m->n; i++)
-		free(m->marks[i].text);
-	free(m->marks);
-}
-
-/*
- * Load plot markers for the faults that were injected within @until ns after the publication of each
- * gossip event of the run in @db. Faults less than @min_gap ns apart share one marker. @ret must be
- * zeroed; release it with fault_marks_done(), even after a failure.
- */
-static int load_fault_marks(sqlite3 *db, int64_t until, int64_t min_gap, struct fault_marks *ret,
-			    struct gn_err *err)
+/* Load the markers of the faults within @until ns after the publication of each event. Faults less than
+ * @min_gap ns apart share one marker. The caller zeroes @ret and frees its array, even after a failure. */
+static int load_fault_marks(sqlite3 *db, int64_t until, int64_t min_gap, struct gn_arena *texts,
+			    struct fault_marks *ret, struct gn_err *err)
 {
 	static const char sql[] =
 		"SELECT e.id, a.t_ns - e.t_ns, a.what || coalesce(' ' || a.target, '') FROM event AS e"
@@ -54,9 +44,9 @@ static int load_fault_marks(sqlite3 *db, int64_t until, int64_t min_gap, struct 
 			last->others++;
 		} else {
 			last = GN_APPEND(ret->marks, ret->n, ret->cap);
-			*last = (struct fault_mark){ .event = event,
-						     .t = t,
-						     .text = gn_strdup(gn_db_string(q, 2)) };
+			*last = (struct fault_mark){
+				event, t, .text = gn_arena_format(texts, "%s", gn_db_string(q, 2))
+			};
 		}
 	}
 	return r;
@@ -77,6 +67,7 @@ struct figure {
 	const struct gn_plot_script *figure;
 	FILE *f; /* the gnuplot script */
 	const struct gn_curves *curves;
+	struct gn_arena *texts;		     /* titles and labels */
 	struct fault_marks faults;	     /* only with up to CURVES_MAX events */
 	const struct gn_plot_format *format; /* NULL for text output to the terminal */
 	double unit_ns;			     /* unit of the x axis */
@@ -98,16 +89,16 @@ static bool is_summary(const struct gn_curves *c)
 
 /* ---- legend ---- */
 
-/* Return "event 3: all after 1.234 s" or "alert: 47 of 50 in 9.500 s", which the caller frees. */
-static char *title_text(const struct figure *g, const char *name, int64_t complete_at, double informed,
-			int64_t observed)
+/* Return "event 3: all after 1.234 s" or "alert: 47 of 50 in 9.500 s". */
+static const char *title_text(const struct figure *g, const char *name, int64_t complete_at, double informed,
+			      int64_t observed)
 {
 	const char *printable = GN_PRINTABLE(name, LABEL_COLUMNS);
 
 	if (complete_at != INT64_MAX)
-		return gn_format("%s: all after %s", printable, GN_DURATION(complete_at));
-	return gn_format("%s: %.15g of %" PRId64 " in %s", printable, informed, g->curves->members,
-			 GN_DURATION(observed));
+		return gn_arena_format(g->texts, "%s: all after %s", printable, GN_DURATION(complete_at));
+	return gn_arena_format(g->texts, "%s: %.15g of %" PRId64 " in %s", printable, informed,
+			       g->curves->members, GN_DURATION(observed));
 }
 
 /* Return the time since which all nodes are informed or, if some have died since, the time at which all
@@ -123,21 +114,20 @@ static int64_t completion_time(const struct figure *g, const struct gn_curve *c)
 }
 
 /* If informed nodes died later, the title is like "event 3: all after 1.234 s, 49 at the end". */
-static char *event_title(const struct figure *g, const struct gn_curve *c)
+static const char *event_title(const struct figure *g, const struct gn_curve *c)
 {
 	const int64_t known = completion_time(g, c), left = gn_curve_informed(c);
 	char number[GN_NUMBER_MAX + 8];
 
 	snprintf(number, sizeof(number), "event %" PRId64, c->event);
-	GN_CLEANUP(gn_free_p)
-	char *title = title_text(g, c->label ? c->label : number, known, (double)left, c->observed);
+	const char *title = title_text(g, c->label ? c->label : number, known, (double)left, c->observed);
 
 	return known != INT64_MAX && left < g->curves->members
-		       ? gn_format("%s, %" PRId64 " at the end", title, left)
-		       : gn_steal_ptr(&title);
+		       ? gn_arena_format(g->texts, "%s, %" PRId64 " at the end", title, left)
+		       : title;
 }
 
-static char *median_title(const struct figure *g)
+static const char *median_title(const struct figure *g)
 {
 	char name[48];
 
@@ -146,17 +136,10 @@ static char *median_title(const struct figure *g)
 			  GN_MIN(g->summary.end, g->curves->last));
 }
 
-/* Return a legend entry that counts the incomplete events. The caller frees it. */
-static char *incomplete_title(const struct figure *g)
+static const char *incomplete_title(const struct figure *g)
 {
-	return gn_format("%zu events did not reach all nodes", g->curves->n - g->curves->complete);
-}
-
-/* Frees @text. */
-static void print_title(const struct figure *g, char *text)
-{
-	gn_plot_legend(g->figure, "%s", text);
-	free(text);
+	return gn_arena_format(g->texts, "%zu events did not reach all nodes",
+			       g->curves->n - g->curves->complete);
 }
 
 /* ---- data ---- */
@@ -199,8 +182,8 @@ static void mark_complete(const struct figure *g, int64_t at, const char *color)
 /* Write a label such as "kill n7 and 3 more". The label is empty if there are many faults. */
 static void fault_label(const struct figure *g, const struct fault_mark *m)
 {
-	GN_CLEANUP(gn_free_p)
-	char *text = gn_format(m->others ? "%s and %zu more" : "%s", m->text, m->others);
+	const char *text =
+		m->others ? gn_arena_format(g->texts, "%s and %zu more", m->text, m->others) : m->text;
 
 	fputs("set label ", g->f);
 	gn_plot_string(g->figure, g->faults.n <= FAULTS_NAMED ? text : "", LABEL_COLUMNS);
@@ -256,7 +239,7 @@ static void curves_by_event(const struct figure *g)
 		if (g->format)
 			fprintf(g->f, " linewidth 1.6 linecolor rgb '%s' dashtype %s", gn_plot_palette[i],
 				i < CURVES_MAX / 2 ? "1" : gn_plot_dashes);
-		print_title(g, event_title(g, c));
+		gn_plot_legend(g->figure, "%s", event_title(g, c));
 		mark_complete(g, gn_curve_complete(all, c), gn_plot_palette[i]);
 	}
 	if (all->n > 1 && g->faults.n > FAULTS_NAMED && g->format)
@@ -305,11 +288,11 @@ static void median_and_band(const struct figure *g)
 	fputs(", $band using 1:3 with steps", g->f);
 	if (g->format)
 		fprintf(g->f, " linewidth 1.6 linecolor rgb '%s'", gn_plot_palette[0]);
-	print_title(g, median_title(g));
+	gn_plot_legend(g->figure, "%s", median_title(g));
 	mark_complete(g, g->summary.complete_at, gn_plot_palette[0]);
 	if (g->curves->complete < g->curves->n) {
 		fputs(", NaN with lines linecolor rgb 'white'", g->f);
-		print_title(g, incomplete_title(g));
+		gn_plot_legend(g->figure, "%s", incomplete_title(g));
 	}
 	fputc('\n', g->f);
 }
@@ -336,30 +319,16 @@ static void y_tics(const struct figure *g)
 	fprintf(g->f, "%" PRId64 ")\n", members);
 }
 
-/* Frees @text. */
-static size_t length_of(char *text)
-{
-	size_t n = strlen(text);
-
-	free(text);
-	return n;
-}
-
 /* Return the width of the legend (gnuplot's "key") as a fraction of the plot area. */
 static double key_width(const struct figure *g)
 {
 	size_t length = 0;
 
-	if (is_summary(g->curves)) {
-		const size_t median = length_of(median_title(g)), incomplete = length_of(incomplete_title(g));
-
-		length = GN_MAX(median, incomplete);
-	}
-	for (size_t i = 0; i < g->curves->n && !is_summary(g->curves); i++) {
-		const size_t n = length_of(event_title(g, &g->curves->curves[i]));
-
-		length = GN_MAX(length, n);
-	}
+	if (is_summary(g->curves))
+		length = GN_MAX(strlen(median_title(g)), strlen(incomplete_title(g)));
+	else
+		for (size_t i = 0; i < g->curves->n; i++)
+			length = GN_MAX(length, strlen(event_title(g, &g->curves->curves[i])));
 	return g->format->key.frame_width + g->format->key.character * (double)length;
 }
 
@@ -444,8 +413,9 @@ static int write_script(struct figure *g, sqlite3 *db, struct gn_err *err)
 		summarize(g);
 	choose_axis(g, db);
 	const int64_t length = (int64_t)(g->x_max * g->unit_ns);
-	int r = is_summary(g->curves) ? 0
-				      : load_fault_marks(db, length, length / FAULTS_MAX, &g->faults, err);
+	int r = is_summary(g->curves)
+			? 0
+			: load_fault_marks(db, length, length / FAULTS_MAX, g->texts, &g->faults, err);
 
 	if (r)
 		return r;
@@ -482,11 +452,10 @@ int gn_plot_coverage(const char *path, const char *out, struct gn_err *err)
 		return gn_plot_commands(&figure, db, err);
 	if (r)
 		return r;
-	struct figure g = {
-		.figure = &figure, .f = figure.script, .format = figure.format, .curves = &curves
-	};
+	GN_CLEANUP(gn_arena_done) struct gn_arena texts = { 0 };
+	struct figure g = { &figure, figure.script, &curves, &texts, .format = figure.format };
 
 	r = write_script(&g, db, err);
-	fault_marks_done(&g.faults);
+	free(g.faults.marks);
 	return r ? r : gn_plot_end(&figure, err);
 }
