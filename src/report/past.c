@@ -47,11 +47,6 @@ struct steps {
 	uint32_t next_fault;
 };
 
-static void steps_done(struct steps *s)
-{
-	free(s->of);
-}
-
 static void add_steps(struct steps *s, const struct gn_action *actions, uint32_t n, gn_time requested)
 {
 	for (const struct gn_action *a = actions; a < actions + n; a++) {
@@ -256,7 +251,7 @@ static void replay(struct gn_past *h, struct steps *s)
 
 int gn_past_load(const char *directory, sqlite3 *db, struct gn_past *ret, struct gn_err *err)
 {
-	GN_CLEANUP(steps_done) struct steps steps = { .history = ret };
+	struct steps steps = { .history = ret };
 	int r = gn_past_topology(directory, gn_run_meta_int(db, "links", 0) > 0, &ret->topology, err);
 
 	if (r)
@@ -281,6 +276,7 @@ int gn_past_load(const char *directory, sqlite3 *db, struct gn_past *ret, struct
 		clear_steps(&steps, (gn_time)sqlite3_column_int64(q, 0), (gn_time)sqlite3_column_int64(q, 1));
 	if (!r)
 		replay(ret, &steps);
+	free(steps.of);
 	return r;
 }
 

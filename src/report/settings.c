@@ -156,30 +156,21 @@ void gn_settings_compare(const struct gn_settings *a, const struct gn_settings *
 	}
 }
 
-struct difference_printer {
-	FILE *f;
-	const char *between;
-};
-
 /* Print a difference such as "period 1 s in A, 200 ms in B". */
-static void print_difference(void *context, const char *name, const struct gn_setting_values *a,
+static void print_difference(void *f, const char *name, const struct gn_setting_values *a,
 			     const struct gn_setting_values *b)
 {
-	struct difference_printer *u = context;
-
-	fprintf(u->f, "%s%s ", u->between, name);
-	print_list(a, u->f);
-	fputs(" in A, ", u->f);
-	print_list(b, u->f);
-	fputs(" in B", u->f);
-	u->between = "; ";
+	fprintf(f, "%s%s ", ftell(f) ? "; " : "", name);
+	print_list(a, f);
+	fputs(" in A, ", f);
+	print_list(b, f);
+	fputs(" in B", f);
 }
 
 char *gn_settings_differences(const struct gn_settings *a, const struct gn_settings *b)
 {
 	struct gn_string out;
 
-	gn_settings_compare(a, b, print_difference,
-			    &(struct difference_printer){ gn_string_begin(&out), "" });
+	gn_settings_compare(a, b, print_difference, gn_string_begin(&out));
 	return gn_string_finish(&out);
 }

@@ -208,12 +208,13 @@ static void plot(const struct gn_plot_script *figure, const struct gn_comparison
 	fputc('\n', f);
 }
 
-static int draw(const struct gn_comparison_side sides[2], const struct gn_compared_curves *curves,
-		const char *out, struct gn_err *err)
+int gn_plot_comparison(const struct gn_comparison_side sides[2], const char *out, struct gn_err *err)
 {
+	GN_CLEANUP(gn_compared_curves_done) struct gn_compared_curves curves = { .last_ns = 0 };
 	GN_CLEANUP(gn_plot_done) struct gn_plot_script figure = { 0 };
-	int r = gn_plot_begin(&figure, out, 800, 500, err);
-	const bool in_ms = curves->last_ns < 1.06 * 2e9;
+	const int r =
+		gn_compared_curves_load(sides, &curves, err) ?: gn_plot_begin(&figure, out, 800, 500, err);
+	const bool in_ms = curves.last_ns < 1.06 * 2e9;
 	const double unit_ns = in_ms ? 1e6 : 1e9;
 
 	if (r)
@@ -221,20 +222,12 @@ static int draw(const struct gn_comparison_side sides[2], const struct gn_compar
 	fprintf(figure.script,
 		"set xrange [0:%.7g]\nset yrange [0:100]\nset xlabel 'time since %s (%s)'\n"
 		"set ylabel '%s (%%)'\nset tics nomirror\nset key below maxcols 1 height 1\n",
-		curves->last_ns / unit_ns,
+		curves.last_ns / unit_ns,
 		sides->members ? "the member died or left" : "the event was published", in_ms ? "ms" : "s",
 		sides->members ? "members that declared it dead" : "informed nodes");
 	gn_plot_style(&figure);
 	for (size_t i = 0; i < 2; i++)
-		side_data(&curves->of[i], figure.script, i, unit_ns);
-	plot(&figure, sides, curves->of);
+		side_data(&curves.of[i], figure.script, i, unit_ns);
+	plot(&figure, sides, curves.of);
 	return gn_plot_end(&figure, err);
-}
-
-int gn_plot_comparison(const struct gn_comparison_side sides[2], const char *out, struct gn_err *err)
-{
-	GN_CLEANUP(gn_compared_curves_done) struct gn_compared_curves curves = { .last_ns = 0 };
-	int r = gn_compared_curves_load(sides, &curves, err);
-
-	return r ? r : draw(sides, &curves, out, err);
 }
