@@ -125,7 +125,7 @@ static const struct whole {
 	{ COSTLY, "tunnel", "SELECT * FROM tunnel" },
 };
 
-/* Queries that each return a sentence about omitted data, or no row if nothing was omitted. */
+/* Queries that return sentences about omitted data, or no row if nothing was omitted. */
 static const char *const left_out[] = {
 	"SELECT 'Individual arrivals are omitted for ' || count(*) || ' of ' || (SELECT count(*) "
 	"FROM event) || ' events, which have only a coverage curve. The slowest events are "
@@ -142,6 +142,7 @@ static const char *const left_out[] = {
 	") HAVING count(*) > 0",
 	"SELECT 'The output of some commands is omitted. Commands that did not pass take "
 	"precedence.' WHERE (SELECT sum(length(output)) FROM command) > " OUTPUTS_MAX,
+	gn_html_timeline_omissions,
 };
 
 struct data {
@@ -368,8 +369,6 @@ static int write_omissions(struct data *d, const char *first, struct gn_err *err
 	for (size_t i = 0; !d->o->live && i < GN_ARRAY_LEN(left_out); i++)
 		GN_EACH_ROW (q, d->db, left_out[i], GN_NO_ARGS, r, err)
 			gn_json_text(&d->j, NULL, gn_db_text(q, 0));
-	if (!r && !d->o->live)
-		r = gn_html_timeline_omissions(d->db, &d->j, err);
 	gn_json_close(&d->j, ']');
 	return r;
 }

@@ -224,32 +224,23 @@ int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_e
 			     err);
 }
 
-int gn_html_timeline_omissions(sqlite3 *db, struct gn_json *j, struct gn_err *err)
-{
-	static const char sql[] =
-		"SELECT printf('%,d of %,d', count(*), (SELECT count(*) FROM output)) || ' lines of output are "
-		"omitted. Lines around faults and outages take precedence, and the last " LAST_LINES
-		" lines of each program are included.' FROM output"
-		" WHERE rowid NOT IN temp.page_output HAVING count(*) > 0"
-		" UNION ALL SELECT 'States that change very often are shown at a lower resolution.'"
-		" WHERE (SELECT count(*) FROM state) > " ROWS_MAX
-		" UNION ALL SELECT 'Resources are shown at a lower resolution than they were sampled.'"
-		" WHERE (SELECT count(*) FROM resource) > " ROWS_MAX " UNION ALL SELECT 'Only the " LISTED_MAX
-		" longest of ' || count(*) || ' outages are "
-		"shown.' FROM outage HAVING count(*) > " LISTED_MAX " UNION ALL SELECT 'Only " LISTED_MAX
-		" of ' || count(*) || ' periods with too few or too many "
-		"leaders are shown.' FROM leadership HAVING count(*) > " LISTED_MAX
-		" UNION ALL SELECT 'Only an even sample of the ' || count(*) || ' lost writes is "
-		"shown.' FROM lost_write HAVING count(*) > " LISTED_MAX
-		" UNION ALL SELECT 'Only " WITNESSES_MAX
-		" of ' || count(text) || ' witnesses are shown.' FROM anomaly"
-		" HAVING count(text) > " WITNESSES_MAX;
-	int r = 0;
-
-	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err)
-		gn_json_text(j, NULL, gn_db_text(q, 0));
-	return r;
-}
+const char gn_html_timeline_omissions[] =
+	"SELECT printf('%,d of %,d', count(*), (SELECT count(*) FROM output)) || ' lines of output are "
+	"omitted. Lines around faults and outages take precedence, and the last " LAST_LINES
+	" lines of each program are included.' FROM output"
+	" WHERE rowid NOT IN temp.page_output HAVING count(*) > 0"
+	" UNION ALL SELECT 'States that change very often are shown at a lower resolution.'"
+	" WHERE (SELECT count(*) FROM state) > " ROWS_MAX
+	" UNION ALL SELECT 'Resources are shown at a lower resolution than they were sampled.'"
+	" WHERE (SELECT count(*) FROM resource) > " ROWS_MAX " UNION ALL SELECT 'Only the " LISTED_MAX
+	" longest of ' || count(*) || ' outages are "
+	"shown.' FROM outage HAVING count(*) > " LISTED_MAX " UNION ALL SELECT 'Only " LISTED_MAX
+	" of ' || count(*) || ' periods with too few or too many "
+	"leaders are shown.' FROM leadership HAVING count(*) > " LISTED_MAX
+	" UNION ALL SELECT 'Only an even sample of the ' || count(*) || ' lost writes is "
+	"shown.' FROM lost_write HAVING count(*) > " LISTED_MAX " UNION ALL SELECT 'Only " WITNESSES_MAX
+	" of ' || count(text) || ' witnesses are shown.' FROM anomaly"
+	" HAVING count(text) > " WITNESSES_MAX;
 
 /* ---- links over time ---- */
 

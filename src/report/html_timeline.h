@@ -33,8 +33,8 @@ int gn_html_write_traffic(const struct gn_html_rows *rows, struct gn_json *j, st
 /* Write the tables that gn_run_derive() computes, and the results of the durability check. */
 int gn_html_write_service(sqlite3 *db, bool live, struct gn_json *j, struct gn_err *err);
 
-/* Append a sentence to the open JSON array for each table of a finished run that is not complete. */
-int gn_html_timeline_omissions(sqlite3 *db, struct gn_json *j, struct gn_err *err);
+/* A query that returns a sentence for each table of a finished run that is not complete. */
+extern const char gn_html_timeline_omissions[];
 
 /* Write the tables `delay` and `link_down`, with which the map shows the network at any time. */
 void gn_html_write_link_history(struct gn_past *h, struct gn_json *j);
