@@ -53,19 +53,6 @@ static void open_row(struct gn_json *j, const char *key, sqlite3_stmt *q, int fi
 		gn_json_column(j, sqlite3_column_name(q, i), q, i);
 }
 
-static int write_list(struct gn_json *j, const char *key, sqlite3 *db, const char *sql, struct gn_err *err)
-{
-	int r = 0;
-
-	gn_json_open(j, key, '[');
-	GN_EACH_ROW (q, db, sql, GN_NO_ARGS, r, err) {
-		open_row(j, NULL, q, 0);
-		gn_json_close(j, '}');
-	}
-	gn_json_close(j, ']');
-	return r;
-}
-
 static int write_nodes(struct gn_json *j, sqlite3 *db, const char *statuses, struct gn_err *err)
 {
 	const size_t n = strlen(statuses);
@@ -154,10 +141,10 @@ int cmd_inspect(const struct gn_options *o GN_UNUSED, int argc GN_UNUSED, char *
 	gn_json_integer(&j, "t_ns", t);
 	r = write_nodes(&j, db, statuses, err);
 	r = r ? r
-	      : write_list(&j, "faults", db, "SELECT what, title, t_ns, until_ns FROM fault ORDER BY id",
-			   err);
-	r = r ? r : write_list(&j, "marks", db, "SELECT name, t_ns, until_ns FROM mark ORDER BY id", err);
-	r = r ? r : write_list(&j, "events", db, "SELECT * FROM spread", err);
+	      : gn_json_list(&j, "faults", db, "SELECT what, title, t_ns, until_ns FROM fault ORDER BY id",
+			     err);
+	r = r ? r : gn_json_list(&j, "marks", db, "SELECT name, t_ns, until_ns FROM mark ORDER BY id", err);
+	r = r ? r : gn_json_list(&j, "events", db, "SELECT * FROM spread", err);
 	r = r ? r : write_clients(&j, db, err);
 	r = r ? r : write_metrics(&j, db, NULL, err);
 	gn_json_close(&j, '}');

@@ -68,12 +68,11 @@ void gn_json_close(struct gn_json *j, char bracket)
 
 void gn_json_text(struct gn_json *j, const char *key, const char *text)
 {
-	if (!text) {
-		gn_json_null(j, key);
-		return;
-	}
 	begin(j, key);
-	put_string(j, text);
+	if (text)
+		put_string(j, text);
+	else
+		fputs("null", j->f);
 }
 
 void gn_json_integer(struct gn_json *j, const char *key, int64_t value)
@@ -86,12 +85,8 @@ void gn_json_real(struct gn_json *j, const char *key, double value)
 {
 	char text[GN_NUMBER_MAX];
 
-	if (!isfinite(value)) {
-		gn_json_null(j, key);
-		return;
-	}
 	begin(j, key);
-	fputs(gn_format_exact(text, value), j->f);
+	fputs(isfinite(value) ? gn_format_exact(text, value) : "null", j->f);
 }
 
 void gn_json_bool(struct gn_json *j, const char *key, bool value)
@@ -189,4 +184,19 @@ void gn_json_row_object(struct gn_json *j, sqlite3_stmt *q)
 	for (int i = 0; i < sqlite3_column_count(q); i++)
 		gn_json_column(j, sqlite3_column_name(q, i), q, i);
 	gn_json_close(j, '}');
+}
+
+int gn_json_list(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_err *err)
+{
+	int r = 0;
+
+	gn_json_open(j, key, '[');
+	GN_EACH_ROW (q, db, query, GN_NO_ARGS, r, err) {
+		if (sqlite3_column_count(q) > 1)
+			gn_json_row_object(j, q);
+		else
+			gn_json_column(j, NULL, q, 0);
+	}
+	gn_json_close(j, ']');
+	return r;
 }

@@ -22,9 +22,7 @@ void gn_json_open(struct gn_json *j, const char *key, char bracket);	 /* '{' or 
 void gn_json_close(struct gn_json *j, char bracket);			 /* '}' or ']' */
 void gn_json_text(struct gn_json *j, const char *key, const char *text); /* NULL is written as null */
 void gn_json_integer(struct gn_json *j, const char *key, int64_t value);
-/* Write @value as a JSON number, or as null if it is NaN or infinite. @key is the member name, or NULL
- * inside an array. */
-void gn_json_real(struct gn_json *j, const char *key, double value);
+void gn_json_real(struct gn_json *j, const char *key, double value); /* NaN and infinity become null */
 void gn_json_bool(struct gn_json *j, const char *key, bool value);
 void gn_json_null(struct gn_json *j, const char *key);
 void gn_json_value(struct gn_json *j, const char *key, struct gn_value value);
@@ -48,3 +46,6 @@ int gn_json_query(struct gn_json *j, const char *key, sqlite3 *db, const char *q
 
 /* Write the current row of @q as an object with a member for each column. */
 void gn_json_row_object(struct gn_json *j, sqlite3_stmt *q);
+
+/* Write the rows of @query as an array of objects, or of plain values if the query has one column. */
+int gn_json_list(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_err *err);

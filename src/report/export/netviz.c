@@ -36,22 +36,6 @@ static const char steps[] =
 	" FROM step AS s JOIN peer AS p ON p.id = s.node JOIN event AS e ON e.id = s.event"
 	"   LEFT JOIN peer AS o ON o.id = s.peer ORDER BY s.t_ns, s.kind <> 'pb'";
 
-/* Write the rows of @query as an array of objects, or of plain values if the query has one column. */
-static int write_list(struct gn_json *j, const char *key, sqlite3 *db, const char *query, struct gn_err *err)
-{
-	int r = 0;
-
-	gn_json_open(j, key, '[');
-	GN_EACH_ROW (q, db, query, GN_NO_ARGS, r, err) {
-		if (sqlite3_column_count(q) > 1)
-			gn_json_row_object(j, q);
-		else
-			gn_json_column(j, NULL, q, 0);
-	}
-	gn_json_close(j, ']');
-	return r;
-}
-
 static int write_network(sqlite3 *db, FILE *f, struct gn_err *err)
 {
 	struct gn_json j = { .f = f };
@@ -62,25 +46,25 @@ static int write_network(sqlite3 *db, FILE *f, struct gn_err *err)
 	gn_json_text(&j, "decoderName", "gossipsub");
 	if (gn_run_meta(db, "started_utc", started, sizeof(started)))
 		gn_json_text(&j, "t0", started);
-	int r = write_list(&j, "nodes", db, "SELECT name FROM peer ORDER BY place", err);
+	int r = gn_json_list(&j, "nodes", db, "SELECT name FROM peer ORDER BY place", err);
 
 	if (!r)
-		r = write_list(&j, "peer_ids", db, "SELECT name FROM peer ORDER BY place", err);
+		r = gn_json_list(&j, "peer_ids", db, "SELECT name FROM peer ORDER BY place", err);
 	gn_json_open(&j, "topology", '{');
 	if (!r)
-		r = write_list(
+		r = gn_json_list(
 			&j, "nodes", db,
 			"SELECT place AS num, total(o.rate_bps) / 1e6 AS upload_bw_mbps,"
 			" (SELECT total(rate_bps) / 1e6 FROM link WHERE dst = p.id) AS download_bw_mbps"
 			" FROM peer AS p LEFT JOIN link AS o ON o.src = p.id GROUP BY place",
 			err);
 	if (!r)
-		r = write_list(&j, "edges", db,
-			       "SELECT min(a.place, b.place) AS source, max(a.place, b.place) AS target,"
-			       " min(x.t_ns - x.sent_ns) / 1e6 AS latency_ms FROM arrival AS x"
-			       " JOIN peer AS a ON a.id = x.via JOIN peer AS b ON b.id = x.node"
-			       " WHERE x.first = 1 GROUP BY 1, 2",
-			       err);
+		r = gn_json_list(&j, "edges", db,
+				 "SELECT min(a.place, b.place) AS source, max(a.place, b.place) AS target,"
+				 " min(x.t_ns - x.sent_ns) / 1e6 AS latency_ms FROM arrival AS x"
+				 " JOIN peer AS a ON a.id = x.via JOIN peer AS b ON b.id = x.node"
+				 " WHERE x.first = 1 GROUP BY 1, 2",
+				 err);
 	gn_json_close(&j, '}');
 	gn_json_close(&j, '}');
 	putc('\n', f);
