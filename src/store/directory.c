@@ -11,7 +11,6 @@
 #include "store/reader.h"
 #include "store/tree.h"
 #include "util/log.h"
-#include "util/save.h"
 #include "util/spawn.h"
 
 /* SQLite limits paths to 512 bytes, including the names of its log and journal files. */

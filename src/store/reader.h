@@ -58,10 +58,6 @@ int64_t gn_db_number(sqlite3 *db, const char *sql, struct gn_row args);
 /* Report the last error of @db. Return: -EIO. */
 int gn_db_error(sqlite3 *db, struct gn_err *err);
 
-/* Check that a query ran to completion; @step is the last result of sqlite3_step(). Return: 0 for
- * SQLITE_DONE, otherwise -EIO with an error message. */
-int gn_run_end(sqlite3 *db, int step, struct gn_err *err);
-
 /**
  * GN_EACH_ROW() - run the following statement for each row of the query @sql.
  * @q: the name of the loop's sqlite3_stmt, which is finalized however the loop is left.

@@ -55,7 +55,7 @@ int gn_db_insert(sqlite3_stmt *q, struct gn_row args, struct gn_err *err)
 {
 	sqlite3_reset(q);
 	gn_db_bind(q, args);
-	return gn_run_end(sqlite3_db_handle(q), sqlite3_step(q), err);
+	return sqlite3_step(q) == SQLITE_DONE ? 0 : gn_db_error(sqlite3_db_handle(q), err);
 }
 
 int gn_db_script(sqlite3 *db, const char *sql, struct gn_err *err)
@@ -68,11 +68,6 @@ int64_t gn_db_number(sqlite3 *db, const char *sql, struct gn_row args)
 	GN_EACH_OPTIONAL_ROW (q, db, sql, args)
 		return sqlite3_column_int64(q, 0);
 	return 0;
-}
-
-int gn_run_end(sqlite3 *db, int step, struct gn_err *err)
-{
-	return step == SQLITE_DONE ? 0 : gn_db_error(db, err);
 }
 
 sqlite3_stmt *gn_db_first(sqlite3 *db, const char *sql, struct gn_row args, int *r, struct gn_err *err)

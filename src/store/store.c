@@ -17,7 +17,6 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 #include "store/reader.h"
 #include "store/schema.h"
@@ -57,27 +56,17 @@ static int copy_failure(const struct gn_store *s, struct gn_err *err)
 	return s->failed;
 }
 
-static int disk_full(struct gn_store *s, const char *what)
-{
-	return gn_fail(&s->reason, -ENOSPC, "%s: %s%s", s->path, what,
-		       s->created ? "; the results up to the last commit are kept" : "");
-}
-
-/* Set the error message from the errno value @errnum, or from SQLite's message if @errnum is 0. */
-static int set_reason(struct gn_store *s, int errnum)
-{
-	if (errnum == ENOSPC)
-		return disk_full(s, "the disk is full");
-	if (errnum == EDQUOT)
-		return disk_full(s, "the disk quota is exceeded");
-	if (errnum)
-		return gn_fail(&s->reason, -errnum, "cannot write %s: %s", s->path, strerror(errnum));
-	return gn_fail(&s->reason, -EIO, "%s: SQLite error: %s", s->path, sqlite3_errmsg(s->db));
-}
-
+/* Fail with the errno value @errnum, or with SQLite's message if @errnum is 0. */
 static int fail_with_errno(struct gn_store *s, int errnum, struct gn_err *err)
 {
-	s->failed = set_reason(s, errnum);
+	if (errnum == ENOSPC || errnum == EDQUOT)
+		s->failed = gn_fail(&s->reason, -ENOSPC, "%s: %s%s", s->path,
+				    errnum == ENOSPC ? "the disk is full" : "the disk quota is exceeded",
+				    s->created ? "; the results up to the last commit are kept" : "");
+	else if (errnum)
+		s->failed = gn_fail(&s->reason, -errnum, "cannot write %s: %s", s->path, strerror(errnum));
+	else
+		s->failed = gn_fail(&s->reason, -EIO, "%s: SQLite error: %s", s->path, sqlite3_errmsg(s->db));
 	return copy_failure(s, err);
 }
 
