@@ -314,13 +314,6 @@ static int bound_outage(sqlite3 *db, const struct gn_check *c, struct gn_bounds 
 	return bound_clients(db, c, INT64_MAX, examine_outage, b, err);
 }
 
-static int compare_periods(const void *pa, const void *pb)
-{
-	const struct period *a = pa, *b = pb;
-
-	return (a->from > b->from) - (a->from < b->from);
-}
-
 /* Two faults that overlap must count like their union. */
 static bool prolongs_outage(const struct gn_observation *o, const struct gn_recorded_fault *x)
 {
@@ -360,7 +353,7 @@ static int examine_downtime(const struct gn_observation *o)
 		all[n] = unproven_from(o, last ? c->requests[c->n - 1].sent : -1);
 		n += (double)(all[n].until - all[n].from - c->interval) > o->check->bound / WAIT_DIVISOR;
 	}
-	qsort(all, n, sizeof(*all), compare_periods);
+	qsort(all, n, sizeof(*all), gn_compare_times);
 	for (const struct period *p = all; p < all + n; p++) {
 		periods += p->from > counted;
 		most += GN_MAX(p->until, counted) - GN_MAX(p->from, counted);

@@ -14,10 +14,7 @@ static const char *const tables[] = { "client_total", "outage",	     "candidate"
 
 bool gn_run_has_service(sqlite3 *db)
 {
-	GN_CLEANUP(gn_query_done_p) sqlite3_stmt *q = NULL;
-
-	return !gn_db_select_one(db, "SELECT 1 FROM client UNION ALL SELECT 1 FROM state", GN_NO_ARGS, &q,
-				 NULL);
+	return gn_db_number(db, "SELECT 1 FROM client UNION ALL SELECT 1 FROM state", GN_NO_ARGS);
 }
 
 /* Store in @ret why the client cannot trust what it read after the run, as a string to free(); or leave it
@@ -99,16 +96,13 @@ int gn_run_derive(sqlite3 *db, struct gn_err *err)
 /* Hide the stored @table behind an empty temporary table, or reveal it again. */
 static int shadow(sqlite3 *db, const char *table, bool hide, struct gn_err *err)
 {
-	char sql[256];
+	static const char create[] =
+		"CREATE TEMP TABLE IF NOT EXISTS %s AS SELECT * FROM %s LIMIT 0; DELETE FROM temp.%s";
+	GN_CLEANUP(gn_free_p)
+	char *sql = hide ? gn_format(create, table, table, table)
+			 : gn_format("DROP TABLE IF EXISTS temp.%s", table);
 
-	if (hide)
-		snprintf(
-			sql, sizeof(sql),
-			"CREATE TEMP TABLE IF NOT EXISTS %s AS SELECT * FROM %s LIMIT 0; DELETE FROM temp.%s",
-			table, table, table);
-	else
-		snprintf(sql, sizeof(sql), "DROP TABLE IF EXISTS temp.%s", table);
-	return sqlite3_exec(db, sql, NULL, NULL, NULL) ? gn_db_error(db, err) : 0;
+	return gn_db_script(db, sql, err);
 }
 
 int gn_run_derive_missing(sqlite3 *db, struct gn_err *err)

@@ -16,8 +16,7 @@ struct gn_totals gn_totals_none(void)
 
 static gn_dur duration_at(sqlite3_stmt *q, int column)
 {
-	return sqlite3_column_type(q, column) == SQLITE_NULL ? GN_NEVER
-							     : (gn_dur)sqlite3_column_int64(q, column);
+	return gn_db_is_null(q, column) ? GN_NEVER : (gn_dur)sqlite3_column_int64(q, column);
 }
 
 int gn_detections_read(sqlite3 *db, struct gn_detections *ret, struct gn_err *err)

@@ -3,10 +3,10 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 #include "store/capture/pcapng.h"
 #include "topo/packet_filter.h"
+#include "util/time.h"
 
 struct gn_capture {
 	struct gn_capture_options o;
@@ -22,16 +22,12 @@ struct gn_capture {
 
 static void describe_run(struct gn_capture *c)
 {
-	const time_t started = (time_t)c->o.started;
-	char when[32];
-	struct tm tm;
-
-	strftime(when, sizeof(when), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&started, &tm));
+	char when[GN_DATE_TEXT];
 	GN_CLEANUP(gn_free_p)
 	char *text =
 		gn_format("%s: time 0 of the run is shown as %s. Each packet appears once, as it was sent; "
 			  "its comment states when it left the link, or that it was lost.",
-			  c->o.topology->name, when);
+			  c->o.topology->name, gn_format_date(when, (time_t)c->o.started));
 
 	gn_pcapng_begin(&c->file, text);
 }

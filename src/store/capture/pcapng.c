@@ -177,14 +177,8 @@ void gn_pcapng_end(struct gn_pcapng *p, uint64_t written, uint64_t left_out)
 
 int gn_pcapng_flush(struct gn_pcapng *p)
 {
-	for (size_t at = 0; at < p->n && !p->failed;) {
-		const ssize_t n = write(p->fd, p->buffer + at, p->n - at);
-
-		if (n >= 0)
-			at += (size_t)n;
-		else if (errno != EINTR)
-			p->failed = -errno;
-	}
+	if (!p->failed)
+		p->failed = gn_write_all(p->fd, p->buffer, p->n);
 	p->n = 0;
 	return p->failed;
 }

@@ -56,13 +56,6 @@ static void add_node(struct sweep *s, const struct gn_state_holder *node)
 	}
 }
 
-static int compare_steps(const void *pa, const void *pb)
-{
-	const struct step *a = pa, *b = pb;
-
-	return (a->t > b->t) - (a->t < b->t);
-}
-
 static int end_period(sqlite3 *db, struct sweep *s, int64_t t, struct gn_err *err)
 {
 	const int64_t since = s->since, leaders = s->counts[OBSERVED];
@@ -106,7 +99,7 @@ int gn_derive_leadership(sqlite3 *db, const struct gn_state_history *h, struct g
 	for (size_t i = 0; i < h->n; i++)
 		add_node(&s, &h->nodes[i]);
 	if (s.n)
-		qsort(s.steps, s.n, sizeof(*s.steps), compare_steps);
+		qsort(s.steps, s.n, sizeof(*s.steps), gn_compare_times);
 	const int r = sweep(db, &s, err);
 
 	free(s.steps);
