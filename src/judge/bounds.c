@@ -490,8 +490,7 @@ static int bound_latency(sqlite3 *db, const struct gn_check *c, struct gn_bounds
 static int bound_lost_writes(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
 {
 	GN_CLEANUP(gn_recorded_faults_done) struct gn_recorded_faults f = { 0 };
-	const int r = gn_recorded_faults_read(db, &f, err)
-			      ?: gn_faults_select(db, &f, GN_OF_CLIENTS(WRITERS), gn_text(c->subject), err);
+	const int r = gn_faults_select(db, &f, GN_OF_CLIENTS(WRITERS), gn_text(c->subject), err);
 	const int64_t first = gn_db_number(
 		db,
 		"SELECT min(t_ns) FROM request JOIN client ON id = client WHERE outcome = 'ok' AND " WRITERS,

@@ -66,9 +66,8 @@ int gn_examine_exposure(const struct gn_topology *t, const struct gn_check *c, s
 	GN_CLEANUP(gn_observation_done) struct gn_observation o = { .db = db, .check = c, .evidence = e };
 	const bool may_have_own_faults =
 		t->n_commands || t->until_command || gn_db_number(db, "SELECT 1 FROM crash", GN_NO_ARGS);
-	int r = gn_recorded_faults_read(db, &o.faults, err);
+	int r = gn_faults_select(db, &o.faults, GN_OF_CLIENTS(WRITERS), gn_text(c->subject), err);
 
-	r = r ?: gn_faults_select(db, &o.faults, GN_OF_CLIENTS(WRITERS), gn_text(c->subject), err);
 	/* A run without any fault does not pretend to test more than that the service stores its writes. */
 	if (o.faults.n_every && !o.faults.n && !may_have_own_faults)
 		gn_note(&e->doubt,

@@ -114,8 +114,7 @@ static int apply_to_records(sqlite3 *db, const struct gn_check *c, enum gn_stand
 	    !gn_run_meta_is(db, "failure", "assertion"))
 		gn_note(&e->doubt, "the run failed");
 	if (gaps->n)
-		r = gn_recorded_faults_read(db, &f, err)
-			    ?: gn_faults_select(db, &f, subjects, gn_text(c->subject), err);
+		r = gn_faults_select(db, &f, subjects, gn_text(c->subject), err);
 	for (size_t i = 0; !r && i < gaps->n; i++) {
 		const struct gn_recorded_gap *gap = &gaps->all[i];
 		const bool may_hide = !e->doubt.exists && is_in_scope(c, gap->hides);
@@ -181,7 +180,7 @@ int gn_record_unrelated_faults(sqlite3 *db, const struct gn_topology *t, struct 
 	for (const struct gn_check *c = t->checks; c < t->checks + t->n_checks; c++)
 		if (!gn_check_uses_records(c) || covers_all_nodes(c))
 			return 0;
-	int r = gn_recorded_faults_read(db, &f, err) ?: gn_faults_select(db, &f, subjects, GN_NULL, err);
+	int r = gn_faults_select(db, &f, subjects, GN_NULL, err);
 
 	for (size_t i = 0; !r && i < f.n_every; i++)
 		if (!f.every[i].is_related)

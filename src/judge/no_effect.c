@@ -346,9 +346,9 @@ int gn_no_effect_escalate(sqlite3 *db, struct gn_err *err)
 
 	if (!gn_db_number(db, "SELECT 1 FROM client", GN_NO_ARGS))
 		return 0;
-	int r = gn_recorded_gaps_read(db, &gaps, err) ?: gn_recorded_faults_read(db, &f, err);
+	int r = gn_recorded_gaps_read(db, &gaps, err)
+			?: gn_faults_select(db, &f, GN_OF_CLIENTS("1"), GN_NULL, err);
 
-	r = r ?: gn_faults_select(db, &f, GN_OF_CLIENTS("1"), GN_NULL, err);
 	for (size_t i = 0; i < f.n; i++)
 		if (!was_idle(db, &gaps, &f.all[i]))
 			return r;

@@ -43,8 +43,6 @@ int gn_observe(struct gn_observation *o, int64_t wait, int (*examine)(const stru
 
 	if (!r)
 		r = gn_past_clients_read(o->db, o->check->subject, &clients, err);
-	if (!r)
-		r = gn_recorded_faults_read(o->db, &o->faults, err);
 	for (size_t k = 0; !r && k < clients.n; k++) {
 		const struct gn_past_client *c = o->c = &clients.all[k];
 

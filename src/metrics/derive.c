@@ -47,6 +47,8 @@ static int withdraw_reads(sqlite3 *db, struct gn_err *err)
 		"SELECT id, model NOT NULL FROM client WHERE id IN (SELECT client FROM durability WHERE acknowledged"
 		" UNION SELECT client FROM workload WHERE replicas)"
 		" AND NOT EXISTS (SELECT 1 FROM meta WHERE key = 'ended_by' AND value = 'interrupt')";
+	static const char of_history[] =
+		GN_OF_CLIENTS("id = ?1 OR history = (SELECT history FROM client WHERE id = ?1)");
 	static const char *const updates[] = {
 		"UPDATE durability SET lost = NULL, unverified = acknowledged, reason = ?2 WHERE client = ?1",
 		"UPDATE workload SET unread = ?2 WHERE client = ?1",
@@ -59,13 +61,7 @@ static int withdraw_reads(sqlite3 *db, struct gn_err *err)
 		const struct gn_value id = gn_integer(sqlite3_column_int64(q, 0));
 		GN_CLEANUP(gn_free_p) char *doubt = NULL;
 
-		r = f.all ? 0 : gn_recorded_faults_read(db, &f, err);
-		if (!r)
-			r = gn_faults_select(
-				db, &f,
-				GN_OF_CLIENTS(
-					"id = ?1 OR history = (SELECT history FROM client WHERE id = ?1)"),
-				id, err);
+		r = gn_faults_select(db, &f, of_history, id, err);
 		if (!r)
 			r = doubt_reads(db, &f, sqlite3_column_int(q, 1), &doubt, err);
 		for (size_t i = 0; !r && doubt && i < GN_ARRAY_LEN(updates); i++)

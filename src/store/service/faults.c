@@ -266,8 +266,11 @@ static bool separates_related(const struct gn_recorded_faults *f, const struct g
 int gn_faults_select(sqlite3 *db, struct gn_recorded_faults *f, const char *sql, struct gn_value subject,
 		     struct gn_err *err)
 {
+	int r = f->all ? 0 : gn_recorded_faults_read(db, f, err);
+
+	if (r)
+		return r;
 	GN_CLEANUP(gn_free_p) int64_t *stack = gn_alloc(f->n_dependencies + 1, sizeof(*stack));
-	int r = 0;
 
 	for (size_t i = 0; i < f->n_dependencies; i++)
 		f->dependencies[i].is_reached = false;

@@ -51,7 +51,7 @@ void gn_recorded_faults_done(struct gn_recorded_faults *f);
 #define GN_OF_STATES		 "SELECT node FROM state_source WHERE ?1 IS NULL OR name = ?1"
 
 /* Fill f->all with the faults that can affect what the query @sql returns for the parameter @subject: IDs of
- * nodes, and negated IDs of clients. */
+ * nodes, and negated IDs of clients. If @f is still zeroed, read the faults first. */
 int gn_faults_select(sqlite3 *db, struct gn_recorded_faults *f, const char *sql, struct gn_value subject,
 		     struct gn_err *err);
 

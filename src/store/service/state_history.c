@@ -132,9 +132,7 @@ int gn_states_visit(sqlite3 *db, const char *name, gn_state_visitor *visit, void
 					      .end = end,
 					      .faults = &faults };
 
-		r = faults.all ? 0 : gn_recorded_faults_read(db, &faults, err);
-		if (!r)
-			r = gn_faults_select(db, &faults, GN_OF_STATES, gn_text(h.name), err);
+		r = gn_faults_select(db, &faults, GN_OF_STATES, gn_text(h.name), err);
 		if (!r)
 			r = analyze(db, &h, visit, context, err);
 	}
