@@ -380,7 +380,7 @@ static void examine_target(const struct audit *a, const struct target *t)
 		report(a->o, t, sum.unexplained.first, latest, sum);
 }
 
-static int examine_targets(const struct gn_observation *o)
+static void examine_targets(const struct gn_observation *o)
 {
 	for (int reads = 0; reads < 2; reads++) {
 		GN_CLEANUP(audit_done) struct audit a = { .o = o };
@@ -391,7 +391,6 @@ static int examine_targets(const struct gn_observation *o)
 		for (size_t i = 0; i < a.n; i++)
 			examine_target(&a, &a.targets[i]);
 	}
-	return 0;
 }
 
 /* ---- the checks ---- */

@@ -74,7 +74,7 @@ static void doubt_pauses(const struct gn_observation *o)
 }
 
 static int bound_clients(sqlite3 *db, const struct gn_check *c, int64_t wait,
-			 int (*examine)(const struct gn_observation *), struct gn_bounds *b,
+			 void (*examine)(const struct gn_observation *), struct gn_bounds *b,
 			 struct gn_err *err)
 {
 	GN_CLEANUP(gn_observation_done) struct gn_observation o = { .db = db, .check = c, .bounds = b };
@@ -297,7 +297,7 @@ static int64_t certain_part(const struct gn_observation *o, const struct gn_paus
 	return GN_MIN(p->least, adds_up ? found + rest : GN_MAX(found, rest));
 }
 
-static int examine_outage(const struct gn_observation *o)
+static void examine_outage(const struct gn_observation *o)
 {
 	struct gn_bounds *b = o->bounds;
 
@@ -305,7 +305,6 @@ static int examine_outage(const struct gn_observation *o)
 		b->best = fmax(b->best, (double)certain_part(o, &o->pauses.all[i], false));
 	b->margin = b->best - o->check->bound;
 	bound_longest(o);
-	return 0;
 }
 
 static int bound_outage(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
@@ -327,16 +326,14 @@ static bool prolongs_outage(const struct gn_observation *o, const struct gn_reco
 /* Any time between two requests may have been an outage, so their sum bounds nothing. The sum therefore has
  * the unproven periods in which something happened: an outage, a failure, a long wait or the start of a
  * fault. */
-static int examine_downtime(const struct gn_observation *o)
+static void examine_downtime(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
-	GN_CLEANUP(gn_free_p) struct period *all = malloc((o->pauses.n + o->faults.n + 2) * sizeof(*all));
+	GN_CLEANUP(gn_free_p) struct period *all = gn_alloc(o->pauses.n + o->faults.n + 2, sizeof(*all));
 	struct gn_bounds *b = o->bounds;
 	int64_t least = 0, most = 0, excused = 0, counted = INT64_MIN, periods = 0;
 	size_t n = 0;
 
-	if (!all)
-		return -ENOMEM;
 	for (const struct gn_pause *p = o->pauses.all; p < o->pauses.all + o->pauses.n; p++) {
 		least += certain_part(o, p, true);
 		excused += p->is_excused ? p->end - p->begin : 0;
@@ -367,7 +364,6 @@ static int examine_downtime(const struct gn_observation *o)
 	      c->name, gn_in_seconds(most), (int)periods, periods == 1 ? "" : "s",
 	      2 * excused > most ? "if such pauses are the service's usual latency, set \"stall\" above them"
 				 : remedy_for(c, (most - least) / GN_MAX(periods, (int64_t)1)));
-	return 0;
 }
 
 static int bound_downtime(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
@@ -418,7 +414,7 @@ static int doubt_few(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b,
 	return r;
 }
 
-static int examine_errors(const struct gn_observation *o)
+static void examine_errors(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	const int64_t unreported = count_unreported(o);
@@ -441,7 +437,6 @@ static int examine_errors(const struct gn_observation *o)
 	widen(b, (double)(errors + unknown) / all,
 	      "%d requests of the client %s have no recorded outcome, and may have failed", (int)unknown,
 	      c->name);
-	return 0;
 }
 
 static int bound_error_rate(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)
@@ -452,7 +447,7 @@ static int bound_error_rate(sqlite3 *db, const struct gn_check *c, struct gn_bou
 
 /* A request without a reply may have been arbitrarily slow, whatever its cause. Only a quick error has no
  * latency. */
-static int examine_latency(const struct gn_observation *o)
+static void examine_latency(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	uint64_t quick = 0, slow = 0, rejected = 0, unanswered = (uint64_t)count_unreported(o);
@@ -475,7 +470,6 @@ static int examine_latency(const struct gn_observation *o)
 		widen(o->bounds, INFINITY,
 		      "%d requests of the client %s timed out or failed late; raise its timeout, or lower the percentile",
 		      (int)unanswered, c->name);
-	return 0;
 }
 
 static int bound_latency(sqlite3 *db, const struct gn_check *c, struct gn_bounds *b, struct gn_err *err)

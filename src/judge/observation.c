@@ -35,7 +35,7 @@ static void require_success(const struct gn_past_client *c, enum gn_access acces
 	}
 }
 
-int gn_observe(struct gn_observation *o, int64_t wait, int (*examine)(const struct gn_observation *),
+int gn_observe(struct gn_observation *o, int64_t wait, void (*examine)(const struct gn_observation *),
 	       struct gn_err *err)
 {
 	GN_CLEANUP(gn_past_clients_done) struct gn_past_clients clients = { 0 };
@@ -57,8 +57,8 @@ int gn_observe(struct gn_observation *o, int64_t wait, int (*examine)(const stru
 		r = gn_faults_select(o->db, &o->faults, GN_OF_CLIENTS("id = ?"), gn_integer(c->id), err);
 		if (!r)
 			r = gn_pauses_find(c, &o->faults, GN_MAX(wait, c->stall), &o->pauses, err);
-		if (!r && c->n && examine(o))
-			r = gn_fail(err, -ENOMEM, "out of memory");
+		if (!r && c->n)
+			examine(o);
 	}
 	return r;
 }

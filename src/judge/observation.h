@@ -34,7 +34,7 @@ void gn_observation_done(struct gn_observation *o);
 /* Return the last request of one kind that was not aborted, or NULL. */
 const struct gn_past_request *gn_last_request_of(const struct gn_past_client *c, enum gn_access access);
 /* Call @examine for each client of the check that has sent a request. */
-int gn_observe(struct gn_observation *o, int64_t wait, int (*examine)(const struct gn_observation *),
+int gn_observe(struct gn_observation *o, int64_t wait, void (*examine)(const struct gn_observation *),
 	       struct gn_err *err);
 const char *gn_remedy_for_stop(const struct gn_observation *o);
 /* Return the first time after the client's last request at which a related program crashed, or 0. */

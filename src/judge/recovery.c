@@ -190,7 +190,7 @@ int gn_examine_crash_loops(sqlite3 *db, struct gn_evidence *e, struct gn_err *er
 	return r;
 }
 
-static int examine_recovery(const struct gn_observation *o)
+static void examine_recovery(const struct gn_observation *o)
 {
 	const struct gn_past_client *c = o->c;
 	const struct final_times times = final_times_of(o->db, &o->faults, o->end);
@@ -228,7 +228,6 @@ static int examine_recovery(const struct gn_observation *o)
 	if (!c->interval && c->requests[c->n - 1].ended < times.stretch)
 		gn_note(&o->evidence->doubt, GN_SILENT_CLIENT, c->name,
 			gn_in_seconds(c->requests[c->n - 1].ended));
-	return 0;
 }
 
 int gn_examine_clients(sqlite3 *db, const struct gn_check *c, struct gn_evidence *e, struct gn_err *err)
