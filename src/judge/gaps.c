@@ -17,9 +17,7 @@ static const char subjects[] =
 /* Return whether a slow network alone can fail the check @c. */
 static bool limits_timing(const struct gn_check *c)
 {
-	if (c->kind->claim != GN_CLAIM_BOUND)
-		return false;
-	return gn_metrics[c->kind->metric].unit != GN_IN_COUNT;
+	return c->kind->claim == GN_CLAIM_BOUND && gn_metrics[c->kind->metric].unit != GN_IN_COUNT;
 }
 
 bool gn_check_forbids_wrong_data(const struct gn_check *c)

@@ -234,11 +234,9 @@ static void count_deposals(struct office *o, struct gn_measurement *result)
 	}
 }
 
-/* Say in @result if elections can have escaped the record. */
-static void find_gaps(const struct office *o, struct gn_measurement *result)
+/* Say in @result if elections can have escaped the record. @part is the largest part at the end. */
+static void find_gaps(const struct gn_state_history *h, const bool *part, struct gn_measurement *result)
 {
-	const struct gn_state_history *h = o->h;
-	const bool *part = gn_largest_part_before(o->part, h->end + 1);
 	const char *silent = NULL;
 	bool had_leader = false;
 	size_t leaders = 0;
@@ -266,24 +264,22 @@ static int count_in(sqlite3 *db, const struct gn_state_history *h, void *context
 		    struct gn_err *err GN_UNUSED)
 {
 	struct gn_measurement *result = context;
-	struct office o = { .h = h };
 
 	if (h->leaders > 1)
 		return 0;
 	GN_CLEANUP(gn_free_p) bool *disturbed = gn_alloc(h->n, sizeof(*disturbed));
+	struct gn_largest_part *part = gn_largest_part_new(h);
 
-	o.part = gn_largest_part_new(h);
 	if (h->leaders)
 		result->value = fmax(result->value, 0);
 	for (size_t i = 0; i < h->n; i++) {
-		o = (struct office){
-			.db = db, .h = h, .part = o.part, .leader = &h->nodes[i], .disturbed = disturbed
-		};
+		struct office o = { db, h, part, .leader = &h->nodes[i], .disturbed = disturbed };
+
 		count_deposals(&o, result);
 		free(o.faults);
 	}
-	find_gaps(&o, result);
-	gn_largest_part_free(o.part);
+	find_gaps(h, gn_largest_part_before(part, h->end + 1), result);
+	gn_largest_part_free(part);
 	return 0;
 }
 
