@@ -46,6 +46,8 @@ struct top_event {
 	int64_t informed;
 };
 
+enum { FOLLOWED_TABLES = 4 }; /* see followed[] */
+
 struct top_data {
 	struct gn_observed_run observed;
 	char *name;		/* name of the run, sanitized for the terminal */
@@ -57,8 +59,7 @@ struct top_data {
 	struct top_event *events; /* indexed by event ID - 1 */
 	size_t n_events, cap_events;
 
-	/* The last row ID that has been read from each of four tables of the result database. */
-	int64_t arrivals, forgotten, beliefs, presences;
+	int64_t last_rows[FOLLOWED_TABLES]; /* the last row ID that has been read from each */
 	/* One bit per pair of nodes, set if one node does not consider the other alive. */
 	uint8_t *doubts;
 };
@@ -123,7 +124,6 @@ static void top_data_done(struct top_data *d)
 	free(d->nodes);
 	free(d->events);
 	free(d->doubts);
-	*d = (struct top_data){ 0 };
 }
 
 /* ---- per-node counters ---- */
@@ -182,19 +182,6 @@ static int update_counters(struct top_data *d, struct gn_err *err)
 
 /* ---- rows of run.db ---- */
 
-/* Call @on_row for each row after *@last and advance *@last. The first column of @query is the row ID. */
-static int read_new(struct top_data *d, const char *query, int64_t *last,
-		    void (*on_row)(struct top_data *d, sqlite3_stmt *q), struct gn_err *err)
-{
-	int r = 0;
-
-	GN_EACH_ROW (q, d->observed.db, query, GN_ROW(gn_integer(*last)), r, err) {
-		*last = GN_MAX(*last, sqlite3_column_int64(q, 0));
-		on_row(d, q);
-	}
-	return r;
-}
-
 /* Events published interactively are numbered after those of the topology file, which may be published
  * later. */
 static void on_event_row(struct top_data *d, sqlite3_stmt *q)
@@ -250,12 +237,25 @@ static void on_departure_row(struct top_data *d, sqlite3_stmt *q)
 		set_doubt(d, observer, subject, false);
 }
 
+/* Each query selects the rows of a table after the row ID in its parameter. Its first column is a row ID. */
+static const struct {
+	void (*on_row)(struct top_data *d, sqlite3_stmt *q);
+	const char *query;
+} followed[FOLLOWED_TABLES] = {
+	{ on_informed_row,
+	  "SELECT max(rowid), event, count(*) FILTER (WHERE first = 1 AND node NOT IN"
+	  " (SELECT id FROM node WHERE counted = 0)) FROM arrival WHERE rowid > ? GROUP BY event" },
+	{ on_informed_row,
+	  "SELECT max(rowid), event, -sum(nodes) FROM forgotten WHERE rowid > ? GROUP BY event" },
+	{ on_belief_row, "SELECT rowid, observer, subject, state <> 'alive' FROM belief WHERE rowid > ?" },
+	{ on_departure_row,
+	  "SELECT rowid, node FROM presence WHERE rowid > ? AND state IN ('killed', 'left')" },
+};
+
 /* Refresh the counters and events from the running network. Return: 0, -EPIPE if the run has ended, or
  * -Exxx. */
 static int top_data_refresh(struct top_data *d, struct gn_err *err)
 {
-	int64_t all = 0;
-
 	gn_observed_run_refresh(&d->observed);
 	if (!d->observed.run)
 		return gn_fail(err, -EPIPE, "%s has ended; its results are in %s", d->name,
@@ -263,27 +263,16 @@ static int top_data_refresh(struct top_data *d, struct gn_err *err)
 	d->counted = gn_run_meta_int(d->observed.db, "counted", 0);
 	int r = update_counters(d, err);
 
-	if (!r)
-		r = read_new(d, "SELECT id, label FROM event WHERE id > ?", &all, on_event_row, err);
-	if (!r)
-		r = read_new(
-			d,
-			"SELECT max(rowid), event, count(*) FILTER (WHERE first = 1 AND node NOT IN"
-			" (SELECT id FROM node WHERE counted = 0)) FROM arrival WHERE rowid > ? GROUP BY event",
-			&d->arrivals, on_informed_row, err);
-	if (!r)
-		r = read_new(
-			d,
-			"SELECT max(rowid), event, -sum(nodes) FROM forgotten WHERE rowid > ? GROUP BY event",
-			&d->forgotten, on_informed_row, err);
-	if (!r)
-		r = read_new(d,
-			     "SELECT rowid, observer, subject, state <> 'alive' FROM belief WHERE rowid > ?",
-			     &d->beliefs, on_belief_row, err);
-	if (!r)
-		r = read_new(
-			d, "SELECT rowid, node FROM presence WHERE rowid > ? AND state IN ('killed', 'left')",
-			&d->presences, on_departure_row, err);
+	GN_EACH_ROW (q, d->observed.db, "SELECT id, label FROM event WHERE id > 0", GN_NO_ARGS, r, err)
+		on_event_row(d, q);
+	for (size_t i = 0; i < FOLLOWED_TABLES; i++) {
+		int64_t *last = &d->last_rows[i];
+
+		GN_EACH_ROW (q, d->observed.db, followed[i].query, GN_ROW(gn_integer(*last)), r, err) {
+			*last = GN_MAX(*last, sqlite3_column_int64(q, 0));
+			followed[i].on_row(d, q);
+		}
+	}
 	return r;
 }
 
