@@ -65,3 +65,12 @@ void gn_executor_choice_done(struct gn_executor_choice *c)
 	gn_hpc_cluster_done(&c->cluster);
 	gn_broker_free_p(&c->queue.broker);
 }
+
+int gn_display_progress(void *display, const struct gn_status *s)
+{
+	struct gn_display *c = display;
+
+	if (!c->quiet)
+		gn_progress_show(&c->progress, s, gn_now());
+	return gn_signals_requested(&c->signals) != GN_SIGNALS_NO_REQUEST;
+}

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Sets up and releases the executor of a study or a hunt, as --queue, --machine and --with choose it. */
+/* Sets up and releases the executor of a study or a hunt, as --queue, --machine and --with choose it,
+ * and shows the progress of its runs. */
 #pragma once
 
 #include "cmd/cmd.h"
@@ -34,11 +35,11 @@ void gn_executor_finish(struct gn_executor_choice *c, const char *dir);
 /* Also remove the remote directory of a hunt that has ended between two batches. */
 void gn_executor_choice_done(struct gn_executor_choice *c);
 
-/* What a hunt or a retest needs to show its progress, and to be interrupted. */
-struct gn_hunt_display {
+/* What a study, a hunt or a retest needs to show its progress, and to be interrupted. */
+struct gn_display {
 	struct gn_signals signals;
 	struct gn_progress progress;
 	bool quiet;
 };
 
-int gn_hunt_show_progress(void *display, const struct gn_status *s);
+int gn_display_progress(void *display, const struct gn_status *s);

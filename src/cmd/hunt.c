@@ -13,15 +13,6 @@
 #define DEFAULT_TIME (1200 * GN_SEC)
 enum { DEFAULT_RUNS = 10000, RUNS_MAX = 1000000000, EXIT_FOUND = 3 };
 
-int gn_hunt_show_progress(void *display, const struct gn_status *s)
-{
-	struct gn_hunt_display *c = display;
-
-	if (!c->quiet)
-		gn_progress_show(&c->progress, s, gn_now());
-	return gn_signals_requested(&c->signals) != GN_SIGNALS_NO_REQUEST;
-}
-
 static int parse_limits(const struct gn_options *o, struct gn_hunt_options *ret, struct gn_err *err)
 {
 	uint64_t *limits = ret->limits, cores = GN_MIN(gn_sim_cpu_count(), GN_HUNT_PARALLEL_MAX);
@@ -121,7 +112,7 @@ static int hunt(const struct gn_options *o, struct gn_hunt_options *ho, struct g
 	GN_CLEANUP(gn_free_p)
 	char *dir =
 		o->output ? gn_strdup(o->output) : gn_format("results/%s/hunt", ho->subject->topology->name);
-	struct gn_hunt_display *c = ho->context;
+	struct gn_display *c = ho->context;
 	int r = gn_signals_open(&c->signals, err);
 
 	if (r)
@@ -148,9 +139,9 @@ int cmd_hunt(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct
 {
 	GN_CLEANUP(gn_executor_choice_done) struct gn_executor_choice remote = { 0 };
 	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
-	struct gn_hunt_display c = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
+	struct gn_display c = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
 	struct gn_hunt_options ho = {
-		.fresh = o->fresh, .is_strict = o->strict, .context = &c, .on_progress = gn_hunt_show_progress
+		.fresh = o->fresh, .is_strict = o->strict, .context = &c, .on_progress = gn_display_progress
 	};
 	struct gn_subject_options so = {
 		.metric = o->maximize, .kernel = o->kernel, .shaper = o->shaper, .trust = o->trust

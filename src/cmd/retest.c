@@ -213,7 +213,7 @@ static bool sets_key(const struct gn_options *o, const char *key)
 static int retest(const struct gn_options *o, const struct finding *f, struct gn_retest *t,
 		  struct gn_err *err)
 {
-	struct gn_hunt_display d = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
+	struct gn_display d = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
 	GN_CLEANUP(gn_free_p) char *dir = NULL;
 	struct gn_string summary;
 	int r = make_directory(o, t->subject->topology, &dir, err) ?: gn_signals_open(&d.signals, err);
@@ -266,7 +266,7 @@ int cmd_retest(const struct gn_options *o, int argc GN_UNUSED, char **argv, stru
 		r = gn_check_virtual_time_user(err);
 	r = r ?: gn_subject_new(f.original.topology, &so, &subject, err);
 	struct gn_retest t = { subject, .runs = (uint32_t)runs, .cores = (uint32_t)cores,
-			       .on_progress = gn_hunt_show_progress };
+			       .on_progress = gn_display_progress };
 
 	r = r ?: retest(o, &f, &t, err);
 	gn_subject_free(subject);

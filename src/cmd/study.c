@@ -12,15 +12,8 @@
 #include "util/log.h"
 #include "util/signals.h"
 
-struct study {
-	struct gn_signals signals;
-	struct gn_progress progress;
-	bool quiet;
-};
-
-static int on_progress(void *context, const struct gn_study_progress *p)
+static int on_progress(void *display, const struct gn_study_progress *p)
 {
-	struct study *s = context;
 	const struct gn_status analysing = { .phase = "analyzing" };
 	const struct gn_status studying = {
 		.phase = "studying",
@@ -29,9 +22,7 @@ static int on_progress(void *context, const struct gn_study_progress *p)
 		.left_seconds = p->left_seconds,
 	};
 
-	if (!s->quiet)
-		gn_progress_show(&s->progress, p->analyzing ? &analysing : &studying, gn_now());
-	return gn_signals_requested(&s->signals) != GN_SIGNALS_NO_REQUEST;
+	return gn_display_progress(display, p->analyzing ? &analysing : &studying);
 }
 
 static int load_plan(const char *file, struct gn_study_plan **ret, struct gn_err *err)
@@ -69,7 +60,7 @@ static bool has_live_runs(const struct gn_study_plan *plan)
 }
 
 /* Print the outcome of the study. Return: the exit status. */
-static int print_outcome(const struct study *s, const struct gn_study_plan *plan, const char *dir,
+static int print_outcome(const struct gn_display *s, const struct gn_study_plan *plan, const char *dir,
 			 int outcome, uint32_t done)
 {
 	if (outcome == GN_STUDY_STOPPED && done == plan->n_runs)
@@ -89,7 +80,7 @@ static int print_outcome(const struct study *s, const struct gn_study_plan *plan
 int cmd_study(const struct gn_options *o, int argc GN_UNUSED, char **argv, struct gn_err *err)
 {
 	GN_CLEANUP(gn_study_plan_free_p) struct gn_study_plan *plan = NULL;
-	struct study s = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
+	struct gn_display s = { .signals = GN_SIGNALS_NONE, .quiet = o->verbosity < 0 };
 	uint32_t done = 0;
 	GN_CLEANUP(gn_executor_choice_done) struct gn_executor_choice choice = { 0 };
 	int r = gn_executor_choose(o, argv[1], &s.signals, &choice, err);
