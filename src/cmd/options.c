@@ -274,15 +274,6 @@ static const char *help_of(const struct gn_command_row *c, const struct option_r
 	return o->help;
 }
 
-static void print_option(const struct gn_command_row *c, const struct option_row *o)
-{
-	char left[40];
-
-	snprintf(left, sizeof(left), o->letter ? "-%c, --%s%s%s" : "%c   --%s%s%s",
-		 o->letter ? o->letter : ' ', o->name, o->value ? " " : "", o->value ? o->value : "");
-	printf("  %-24s %s\n", left, help_of(c, o));
-}
-
 static const struct option_row *find_option(int code)
 {
 	size_t i = 0;
@@ -327,9 +318,15 @@ static int parse_option(struct gn_options *o, const struct option_row *row, cons
 
 void gn_options_print(const struct gn_command_row *c)
 {
-	for (size_t i = 0; i < GN_ARRAY_LEN(options); i++)
-		if (allows(c, &options[i]))
-			print_option(c, &options[i]);
+	char left[40];
+
+	for (const struct option_row *o = options; o < options + GN_ARRAY_LEN(options); o++) {
+		if (!allows(c, o))
+			continue;
+		snprintf(left, sizeof(left), o->letter ? "-%c, --%s%s%s" : "%c   --%s%s%s",
+			 o->letter ? o->letter : ' ', o->name, o->value ? " " : "", o->value ? o->value : "");
+		printf("  %-24s %s\n", left, help_of(c, o));
+	}
 }
 
 void gn_options_print_names(const struct gn_command_row *c)
@@ -420,11 +417,7 @@ static int parse_options(const struct gn_command_row *c, int argc, char **argv, 
 				 options[i].letter, options[i].value ? ":" : "");
 	}
 	opterr = 0;
-	for (;;) {
-		int code = getopt_long(argc, argv, shorts, longs, NULL);
-
-		if (code == -1)
-			break;
+	for (int code; (code = getopt_long(argc, argv, shorts, longs, NULL)) != -1;) {
 		if (code == '?' || code == ':')
 			return bad_option(c, argc, argv, code, err);
 		int r = parse_option(o, find_option(code), optarg, err);
