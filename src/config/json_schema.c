@@ -162,11 +162,8 @@ static void write_string_map(const struct json *j, const struct gn_key *k, int i
 /* A decimal number with the bounds of key @k. */
 static void write_range(FILE *f, const struct gn_key *k)
 {
-	char min[GN_UNIT_TEXT], max[GN_UNIT_TEXT];
-
-	fprintf(f, "\"type\": \"number\", \"minimum\": %s, \"maximum\": %s",
-		gn_unit_format(GN_QUANTITY_DECIMAL, k->min, min),
-		gn_unit_format(GN_QUANTITY_DECIMAL, k->max, max));
+	fprintf(f, "\"type\": \"number\", \"minimum\": %s, \"maximum\": %s", GN_AS_DECIMAL(k->min),
+		GN_AS_DECIMAL(k->max));
 }
 
 /* A map from names to weights, or a list of names and such maps. */

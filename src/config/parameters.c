@@ -18,7 +18,6 @@ const char *gn_parameter_text(const struct gn_parameter *k, int64_t value, char 
 {
 	const char *sign = value < 0 ? "-" : "";
 	uint64_t size = value < 0 ? -(uint64_t)value : (uint64_t)value;
-	char text[GN_UNIT_TEXT];
 
 	switch (k->type) {
 	case GN_PARAMETER_WHOLE:
@@ -26,8 +25,7 @@ const char *gn_parameter_text(const struct gn_parameter *k, int64_t value, char 
 		snprintf(buf, GN_PARAMETER_TEXT, "%" PRIi64, value);
 		return buf;
 	case GN_PARAMETER_DECIMAL:
-		snprintf(buf, GN_PARAMETER_TEXT, "%s%s", sign,
-			 gn_unit_format(GN_QUANTITY_DECIMAL, size, text));
+		snprintf(buf, GN_PARAMETER_TEXT, "%s%s", sign, GN_AS_DECIMAL(size));
 		return buf;
 	case GN_PARAMETER_DURATION:
 		return gn_unit_format(GN_QUANTITY_DURATION, size, buf);

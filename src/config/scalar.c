@@ -108,7 +108,6 @@ bool gn_key_takes_count(const struct gn_key *k)
 bool gn_rate_warning(const char *text, struct gn_err *ret)
 {
 	const int n = (int)strlen(text) - 3;
-	char meant[GN_UNIT_TEXT], as_bits[GN_UNIT_TEXT];
 	const char *unit;
 	uint64_t bits;
 
@@ -117,8 +116,7 @@ bool gn_rate_warning(const char *text, struct gn_err *ret)
 		return false;
 	gn_fail(ret, 0,
 		"%s means %s, because \"bps\" is bytes per second, as in tc; write %s for bits, or %.*sBps for bytes",
-		text, gn_unit_format(GN_QUANTITY_RATE, bits, meant),
-		gn_unit_format(GN_QUANTITY_RATE, bits / 8, as_bits), n, text);
+		text, GN_AS_RATE(bits), GN_AS_RATE(bits / 8), n, text);
 	return true;
 }
 

@@ -213,14 +213,12 @@ static void check_dependencies(const struct check *c, uint32_t written)
 static void check_times(const struct check *c)
 {
 	const struct gn_shape *s = c->s;
-	char text[2][GN_UNIT_TEXT];
 
 	if (s->jitter > s->delay)
 		report_conflict(
 			c, GN_SHAPE_JITTER,
 			"jitter %s exceeds the delay of %s, so a packet could arrive before it is sent",
-			gn_unit_format(GN_QUANTITY_DURATION, s->jitter, text[0]),
-			gn_unit_format(GN_QUANTITY_DURATION, s->delay, text[1]));
+			GN_AS_DURATION(s->jitter), GN_AS_DURATION(s->delay));
 	if (s->keep_order && s->reorder_ppm)
 		report_conflict(c, GN_SHAPE_REORDER,
 				"\"reorder\" cannot be combined with \"order: kept\", "
@@ -236,31 +234,29 @@ static void check_times(const struct check *c)
 static void check_rate(const struct check *c)
 {
 	const struct gn_shape *s = c->s;
-	char text[2][GN_UNIT_TEXT];
 
 	if (s->rate_bps % 8)
 		report_conflict(
 			c, GN_SHAPE_RATE,
 			"rate %s is not a whole number of bytes per second; netem requires a multiple of 8bit",
-			gn_unit_format(GN_QUANTITY_RATE, s->rate_bps, text[0]));
+			GN_AS_RATE(s->rate_bps));
 	if (s->limit_given || !gn_shape_is_set(s) || packet_limit(s) <= UINT32_MAX)
 		return;
-	gn_unit_format(GN_QUANTITY_DURATION, s->delay, text[1]);
 	if (s->trace)
 		report_conflict(c, GN_SHAPE_TRACE,
 				"the trace with a delay of %s keeps more packets in flight than "
 				"the 32-bit queue limit allows; set the key \"limit\" explicitly",
-				text[1]);
+				GN_AS_DURATION(s->delay));
 	else if (s->rate_bps)
 		report_conflict(c, GN_SHAPE_RATE,
 				"rate %s with a delay of %s keeps more packets in flight "
 				"than netem's 32-bit queue limit allows",
-				gn_unit_format(GN_QUANTITY_RATE, s->rate_bps, text[0]), text[1]);
+				GN_AS_RATE(s->rate_bps), GN_AS_DURATION(s->delay));
 	else
 		report_conflict(c, GN_SHAPE_SLOT,
 				"slotting with a delay of %s keeps more packets in flight than "
 				"netem's 32-bit queue limit allows; set the key \"limit\" explicitly",
-				text[1]);
+				GN_AS_DURATION(s->delay));
 }
 
 static void check_queue(const struct check *c)

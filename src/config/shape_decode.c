@@ -170,7 +170,6 @@ static bool decode_slot(struct gn_yaml_reader *r, const struct gn_field *f, stru
 static bool decode_queue(struct gn_yaml_reader *r, const struct gn_field *f, struct gn_discipline *q)
 {
 	const struct gn_raw_queue *raw = f->items;
-	char text[2][GN_UNIT_TEXT];
 
 	if (q->kind == GN_QUEUE_TAIL_DROP) {
 		if (!q->target && !q->interval)
@@ -187,8 +186,7 @@ static bool decode_queue(struct gn_yaml_reader *r, const struct gn_field *f, str
 	gn_diag_error(r->diag, f->at->loc,
 		      "CoDel's target of %s is not below its interval of %s; "
 		      "use a target of 5%% to 10%% of the interval",
-		      gn_unit_format(GN_QUANTITY_DURATION, q->target, text[0]),
-		      gn_unit_format(GN_QUANTITY_DURATION, q->interval, text[1]));
+		      GN_AS_DURATION(q->target), GN_AS_DURATION(q->interval));
 	return false;
 }
 

@@ -55,6 +55,12 @@ const char *gn_unit_pattern(enum gn_quantity q);
  * for example, 1500000 ns becomes "1500us". Return: @buf. */
 const char *gn_unit_format(enum gn_quantity q, uint64_t value, char buf[GN_UNIT_TEXT]);
 
+/* Like gn_unit_format(), into a temporary buffer, for use as a printf() argument. */
+#define GN_AS_DURATION(ns)   gn_unit_format(GN_QUANTITY_DURATION, ns, (char[GN_UNIT_TEXT]){ 0 })
+#define GN_AS_RATE(bps)	     gn_unit_format(GN_QUANTITY_RATE, bps, (char[GN_UNIT_TEXT]){ 0 })
+#define GN_AS_PERCENT(ppm)   gn_unit_format(GN_QUANTITY_PERCENT, ppm, (char[GN_UNIT_TEXT]){ 0 })
+#define GN_AS_DECIMAL(value) gn_unit_format(GN_QUANTITY_DECIMAL, value, (char[GN_UNIT_TEXT]){ 0 })
+
 /* Parse an unsigned decimal integer up to UINT64_MAX, with no sign or spaces. Return: false if @text is
  * not one. */
 bool gn_parse_u64(const char *text, uint64_t *ret);

@@ -532,6 +532,9 @@ static inline const char *gn_node_name(const struct gn_topology *t, uint32_t nod
 	return buf;
 }
 
+/* The same with a temporary buffer, which lasts until the end of the enclosing block. */
+#define GN_NODE_NAME(t, node) gn_node_name(t, node, (char[GN_NODE_NAME_MAX + 1]){ 0 })
+
 /* Placeholder for the gossip protocol in topologies that do not run gossipnet's own gossip process, for
  * example because the user's programs spread the events. */
 extern const struct gn_protocol gn_programs_protocol;

@@ -16,13 +16,11 @@ static void add(struct gn_planning *p, const char *key, const char *value)
 
 static const char *forget_text(const struct gn_gossip *g, char buf[GN_PARAMETER_TEXT])
 {
-	char text[GN_UNIT_TEXT];
-
 	if (g->forget_after)
 		snprintf(buf, GN_PARAMETER_TEXT, "after %u rounds", g->forget_after);
 	else if (g->lost_interest_ppm)
 		snprintf(buf, GN_PARAMETER_TEXT, "lost interest with probability %s",
-			 gn_unit_format(GN_QUANTITY_DECIMAL, g->lost_interest_ppm, text));
+			 GN_AS_DECIMAL(g->lost_interest_ppm));
 	else
 		return "never";
 	return buf;

@@ -23,7 +23,6 @@ static gn_time default_time(const struct gn_planning *p)
 static bool check_times(struct gn_planning *p, const struct gn_raw_event *e, gn_time at)
 {
 	const struct gn_field *last_field = e->repeat.at ? &e->repeat : &e->at;
-	char text[2][GN_UNIT_TEXT];
 	gn_time last;
 
 	if (e->repeat.number > 1 && !e->every.at) {
@@ -43,8 +42,7 @@ static bool check_times(struct gn_planning *p, const struct gn_raw_event *e, gn_
 		return true;
 	gn_diag_error(p->diag, gn_location_of(last_field, &e->raw),
 		      "the %sevent would be at %s, but the run ends after %s", e->repeat.at ? "last " : "",
-		      gn_unit_format(GN_QUANTITY_DURATION, last, text[0]),
-		      gn_unit_format(GN_QUANTITY_DURATION, p->t.duration, text[1]));
+		      GN_AS_DURATION(last), GN_AS_DURATION(p->t.duration));
 	return false;
 }
 
@@ -59,8 +57,6 @@ static bool is_random(const struct gn_planning *p, const struct gn_raw_event *e)
  * Return false after an error. */
 static bool find_origin(struct gn_planning *p, const struct gn_raw_event *e, struct gn_name *ret)
 {
-	char text[GN_NODE_NAME_MAX + 1];
-
 	*ret = (struct gn_name){ .first = GN_NONE, .count = 1 };
 	if (!e->from.at || is_random(p, e))
 		return p->t.gossip.n_members;
@@ -81,7 +77,7 @@ static bool find_origin(struct gn_planning *p, const struct gn_raw_event *e, str
 						 "to detect that the program has received an event"
 					       : "%s cannot publish events: it does not "
 						 "gossip (see the key \"gossip.on\")",
-				       gn_node_name(&p->t, ret->first + i, text));
+				       GN_NODE_NAME(&p->t, ret->first + i));
 		return false;
 	}
 	return true;
@@ -135,7 +131,6 @@ static bool check_start(struct gn_planning *p, const struct gn_raw_event *e,
 			const struct gn_event_plan *event)
 {
 	const struct gn_node *n = event->node == GN_NONE || !p->nodes ? NULL : &p->nodes[event->node];
-	char text[2][GN_UNIT_TEXT];
 
 	if (!n || !n->program || !n->program->delayed_start)
 		return true;
@@ -144,9 +139,8 @@ static bool check_start(struct gn_planning *p, const struct gn_raw_event *e,
 	if (start <= event->at)
 		return true;
 	gn_diag_error(p->diag, gn_location_of(&e->at, &e->raw),
-		      "the event would be at %s, but %s starts at %s",
-		      gn_unit_format(GN_QUANTITY_DURATION, event->at, text[0]), n->name,
-		      gn_unit_format(GN_QUANTITY_DURATION, start, text[1]));
+		      "the event would be at %s, but %s starts at %s", GN_AS_DURATION(event->at), n->name,
+		      GN_AS_DURATION(start));
 	return false;
 }
 
@@ -246,7 +240,6 @@ int gn_planning_events(struct gn_planning *p)
 static void check_origin(struct gn_planning *p, const struct gn_raw_event *e)
 {
 	const struct gn_gossip *g = &p->t.gossip;
-	char text[GN_NODE_NAME_MAX + 1];
 	struct gn_name origin;
 
 	if (!find_origin(p, e, &origin) || origin.first == GN_NONE)
@@ -254,8 +247,8 @@ static void check_origin(struct gn_planning *p, const struct gn_raw_event *e)
 	for (uint32_t v = origin.first; v < origin.first + origin.count; v++) {
 		if (g->counted[gn_member_of(&p->t, v)])
 			continue;
-		gn_value_error(p, e->from.at, "%s " GN_CUT_OFF " (%u of %u nodes)",
-			       gn_node_name(&p->t, v, text), g->n_counted, g->n_members);
+		gn_value_error(p, e->from.at, "%s " GN_CUT_OFF " (%u of %u nodes)", GN_NODE_NAME(&p->t, v),
+			       g->n_counted, g->n_members);
 		return;
 	}
 }

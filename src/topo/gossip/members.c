@@ -8,7 +8,6 @@
 /* Add the members that a node or group name refers to. */
 static void add_seeds(struct gn_planning *p, const struct gn_field *written, uint32_t *seeds, uint32_t *n)
 {
-	char text[GN_NODE_NAME_MAX + 1];
 	struct gn_name name;
 
 	if (!gn_planning_resolve(p, written, &name))
@@ -21,7 +20,7 @@ static void add_seeds(struct gn_planning *p, const struct gn_field *written, uin
 			gn_value_error(p, written->at,
 				       "nodes cannot join the gossip cluster through "
 				       "%s, which does not run the gossip protocol",
-				       gn_node_name(&p->t, node, text));
+				       GN_NODE_NAME(&p->t, node));
 			return;
 		}
 		if (*n < p->t.gossip.n_members)
@@ -74,7 +73,6 @@ static void select_name(struct gn_planning *p, const struct gn_field *written, s
 			struct spans *ret)
 {
 	const struct gn_program *program;
-	char text[GN_NODE_NAME_MAX + 1];
 
 	if (!name.count)
 		return;
@@ -83,17 +81,17 @@ static void select_name(struct gn_planning *p, const struct gn_field *written, s
 		gn_value_error(p, written->at,
 			       "%s cannot gossip because its program has a delayed start; "
 			       "replace the key \"start\" with a sleep in the command",
-			       gn_node_name(&p->t, name.first, text));
+			       GN_NODE_NAME(&p->t, name.first));
 		return;
 	}
 	if (gn_is_sidecar(&p->t, name.first))
 		gn_value_error(p, written->at, "%s is a sidecar and cannot gossip; name its host",
-			       gn_node_name(&p->t, name.first, text));
+			       GN_NODE_NAME(&p->t, name.first));
 	else if (!gn_bridges(gn_group_of(&p->t, name.first)->kind))
 		add_span(ret, name.first, name.count);
 	else
 		gn_value_error(p, written->at, "%s is a switch or hub; only hosts and routers can gossip",
-			       gn_node_name(&p->t, name.first, text));
+			       GN_NODE_NAME(&p->t, name.first));
 }
 
 static void select_written(struct gn_planning *p, const struct gn_field *written, struct spans *ret)

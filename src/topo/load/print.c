@@ -22,11 +22,6 @@
 /* The members of an ideal network are listed individually only up to this count. */
 enum { MEMBERS_PRINTED = 1000 };
 
-static const char *duration_text(gn_dur d, char buf[GN_UNIT_TEXT])
-{
-	return gn_unit_format(GN_QUANTITY_DURATION, d, buf);
-}
-
 /* Print @text, which may have several lines, on the current line. */
 static void print_escaped(FILE *f, const char *before, const char *text)
 {
@@ -55,11 +50,8 @@ static void print_peer_counts(const struct gn_gossip *g, FILE *f)
 
 static void print_seeds(const struct gn_topology *t, FILE *f)
 {
-	char text[GN_NODE_NAME_MAX + 1];
-
 	for (uint32_t i = 0; i < t->gossip.n_seeds; i++)
-		fprintf(f, "%s%s", i ? " " : ", join ",
-			gn_node_name(t, gn_node_of(t, t->gossip.seeds[i]), text));
+		fprintf(f, "%s%s", i ? " " : ", join ", GN_NODE_NAME(t, gn_node_of(t, t->gossip.seeds[i])));
 }
 
 /* Print the defaults that affect the result although the file does not mention them. */
@@ -90,12 +82,11 @@ static void print_gossip(const struct gn_topology *t, FILE *f)
 	fprintf(f, "gossip %s: members %u", g->protocol->name, g->n_members);
 	if (g->protocol->fans_out)
 		fprintf(f, ", fanout %u", g->fanout);
-	fprintf(f, ", period %s, clock %s", duration_text(g->period, text), gn_clock_names[g->clock]);
+	fprintf(f, ", period %s, clock %s", GN_AS_DURATION(g->period), gn_clock_names[g->clock]);
 	if (g->forget_after)
 		fprintf(f, ", forget after %u rounds", g->forget_after);
 	if (g->lost_interest_ppm)
-		fprintf(f, ", forget with probability %s",
-			gn_unit_format(GN_QUANTITY_DECIMAL, g->lost_interest_ppm, text));
+		fprintf(f, ", forget with probability %s", GN_AS_DECIMAL(g->lost_interest_ppm));
 	fprintf(f, ", overlay %s", gn_overlay_names[g->overlay]);
 	if (g->first_peer)
 		print_peer_counts(g, f);
@@ -118,7 +109,7 @@ static void print_gossip(const struct gn_topology *t, FILE *f)
 static void print_header(const struct gn_topology *t, FILE *f)
 {
 	uint32_t kinds[GN_N_KINDS] = { 0 }, routes = t->n_routes;
-	char text[GN_UNIT_TEXT], origin[GN_ORIGIN_TEXT];
+	char origin[GN_ORIGIN_TEXT];
 
 	for (uint32_t i = 0; i < t->n_groups; i++)
 		kinds[t->groups[i].kind] += t->groups[i].count;
@@ -131,7 +122,7 @@ static void print_header(const struct gn_topology *t, FILE *f)
 			fprintf(f, "%s %s %u", k ? "," : ":", gn_kind_plural(k), kinds[k]);
 	fputc('\n', f);
 	fprintf(f, "links %u, lans %u, routes %u\n", t->n_links, t->n_lans, routes);
-	fprintf(f, "seed %" PRIu64 ", duration %s%s, log %s\n", t->seed, duration_text(t->duration, text),
+	fprintf(f, "seed %" PRIu64 ", duration %s%s, log %s\n", t->seed, GN_AS_DURATION(t->duration),
 		t->until_informed ? ", until informed"
 		: t->stays_up	  ? ", until exited"
 		: t->until_done	  ? ", until done"
@@ -179,23 +170,16 @@ static void print_end(const struct gn_topology *t, uint32_t link, int end, FILE 
 	fprintf(f, " %s:%s", t->nodes[t->links[link].node[end]].name, gn_port_name(t, link, end, name));
 }
 
-static const char *percent_text(uint32_t ppm, char buf[GN_UNIT_TEXT])
-{
-	return gn_unit_format(GN_QUANTITY_PERCENT, ppm, buf);
-}
-
 static void print_times(const struct gn_shape *s, FILE *f)
 {
-	char text[GN_UNIT_TEXT];
-
 	if (s->delay)
-		fprintf(f, " delay %s", duration_text(s->delay, text));
+		fprintf(f, " delay %s", GN_AS_DURATION(s->delay));
 	if (s->jitter)
-		fprintf(f, " jitter %s", duration_text(s->jitter, text));
+		fprintf(f, " jitter %s", GN_AS_DURATION(s->jitter));
 	if (s->jitter && s->distribution)
 		fprintf(f, " distribution %s", s->distribution->name);
 	if (s->jitter && s->correlation_ppm)
-		fprintf(f, " correlation %s%s", percent_text(s->correlation_ppm, text),
+		fprintf(f, " correlation %s%s", GN_AS_PERCENT(s->correlation_ppm),
 			gn_shape_is_correlated(s) ? "" : " (no effect)");
 	if (s->keep_order)
 		fprintf(f, " order kept");
@@ -216,16 +200,15 @@ static void print_loss(const struct gn_shape *s, FILE *f)
 	static const char *const states[] = { "p13", "p31", "p32", "p23", "p14", NULL };
 	const bool two = s->loss_model == GN_LOSS_GILBERT_ELLIOTT;
 	const char *const *names = two ? gilbert_elliott : states;
-	char text[GN_UNIT_TEXT];
 
 	if (s->loss_model != GN_LOSS_RANDOM)
 		fprintf(f, " loss %s", two ? "gilbert-elliott" : "states");
 	else if (s->loss_ppm)
-		fprintf(f, " loss %s", percent_text(s->loss_ppm, text));
+		fprintf(f, " loss %s", GN_AS_PERCENT(s->loss_ppm));
 	if (s->loss_ppm && s->loss_correlation_ppm)
-		fprintf(f, " correlation %s", percent_text(s->loss_correlation_ppm, text));
+		fprintf(f, " correlation %s", GN_AS_PERCENT(s->loss_correlation_ppm));
 	for (size_t i = 0; s->loss_model != GN_LOSS_RANDOM && names[i]; i++)
-		fprintf(f, " %s %s", names[i], percent_text(s->loss_states[i], text));
+		fprintf(f, " %s %s", names[i], GN_AS_PERCENT(s->loss_states[i]));
 	print_mean_loss(s, f);
 	if (s->ecn)
 		fprintf(f, " ecn");
@@ -233,16 +216,13 @@ static void print_loss(const struct gn_shape *s, FILE *f)
 
 static void print_slot(const struct gn_slot *slot, FILE *f)
 {
-	char text[GN_UNIT_TEXT];
-
 	if (slot->distribution) {
-		fprintf(f, " slot %s", duration_text(slot->mean, text));
-		fprintf(f, " jitter %s distribution %s", duration_text(slot->jitter, text),
-			slot->distribution->name);
+		fprintf(f, " slot %s jitter %s distribution %s", GN_AS_DURATION(slot->mean),
+			GN_AS_DURATION(slot->jitter), slot->distribution->name);
 	} else if (slot->max_delay) {
-		fprintf(f, " slot %s", duration_text(slot->min_delay, text));
+		fprintf(f, " slot %s", GN_AS_DURATION(slot->min_delay));
 		if (slot->max_delay != slot->min_delay)
-			fprintf(f, " to %s", duration_text(slot->max_delay, text));
+			fprintf(f, " to %s", GN_AS_DURATION(slot->max_delay));
 	}
 	if (slot->packets)
 		fprintf(f, " packets %u", slot->packets);
@@ -252,10 +232,8 @@ static void print_slot(const struct gn_slot *slot, FILE *f)
 
 static void print_trace(const struct gn_trace *trace, FILE *f)
 {
-	char text[GN_UNIT_TEXT];
-
 	fprintf(f, " trace %s (mean %.4gmbit, repeats after %s)", trace->name,
-		(double)gn_trace_mean_rate(trace) / 1e6, duration_text(gn_trace_period(trace), text));
+		(double)gn_trace_mean_rate(trace) / 1e6, GN_AS_DURATION(gn_trace_period(trace)));
 }
 
 /* Print a key with its sub-keys, such as " duplicate 1% correlation 25%". Omit default values. */
@@ -329,11 +307,9 @@ static void print_routes(const struct gn_topology *t, uint32_t v, FILE *f)
 
 static void print_range(const struct gn_topology *t, const uint32_t range[2], FILE *f)
 {
-	char name[GN_NODE_NAME_MAX + 1];
-
-	fputs(gn_node_name(t, range[0], name), f);
+	fputs(GN_NODE_NAME(t, range[0]), f);
 	if (range[1] - range[0] > 1)
-		fprintf(f, "..%s", gn_node_name(t, range[1] - 1, name));
+		fprintf(f, "..%s", GN_NODE_NAME(t, range[1] - 1));
 }
 
 /* Print the paths that differ from the default. */
@@ -359,12 +335,10 @@ static void print_matrix(const struct gn_topology *t, FILE *f)
 /* Print the paths of an ideal network, and its hosts if they have no addresses or ports. */
 static void print_ideal(const struct gn_topology *t, FILE *f)
 {
-	char text[GN_NODE_NAME_MAX + 1];
-
 	fprintf(f, "network");
 	print_shape(&t->network, f);
 	if (t->call_loss_ppm)
-		fprintf(f, " call_loss %s", gn_unit_format(GN_QUANTITY_PERCENT, t->call_loss_ppm, text));
+		fprintf(f, " call_loss %s", GN_AS_PERCENT(t->call_loss_ppm));
 	if (!gn_shape_is_set(&t->network) && !t->call_loss_ppm)
 		fprintf(f, " ideal");
 	fprintf(f, "\n");
@@ -384,24 +358,22 @@ static void print_ideal(const struct gn_topology *t, FILE *f)
 static void print_member(const struct gn_topology *t, uint32_t m, FILE *f)
 {
 	const struct gn_gossip *g = &t->gossip;
-	char text[GN_NODE_NAME_MAX + 1];
 
-	fprintf(f, "member %u %s partners", m, gn_node_name(t, gn_node_of(t, m), text));
+	fprintf(f, "member %u %s partners", m, GN_NODE_NAME(t, gn_node_of(t, m)));
 	if (!g->first_peer)
 		fprintf(f, " all");
 	for (uint32_t i = g->first_peer ? g->first_peer[m] : 0; g->first_peer && i < g->first_peer[m + 1];
 	     i++)
-		fprintf(f, " %s", gn_node_name(t, gn_node_of(t, g->peers[i]), text));
+		fprintf(f, " %s", GN_NODE_NAME(t, gn_node_of(t, g->peers[i])));
 	fprintf(f, "\n");
 }
 
 static void print_event(const struct gn_topology *t, uint32_t number, FILE *f)
 {
 	const struct gn_event_plan *e = &t->events[number];
-	char text[GN_UNIT_TEXT], name[GN_NODE_NAME_MAX + 1];
 
-	fprintf(f, "event %u at %s from %s size %u", number + 1, duration_text(e->at, text),
-		gn_node_name(t, e->node, name), e->size);
+	fprintf(f, "event %u at %s from %s size %u", number + 1, GN_AS_DURATION(e->at),
+		GN_NODE_NAME(t, e->node), e->size);
 	if (e->scripted)
 		fprintf(f, " scripted");
 	if (*e->label)
@@ -411,10 +383,8 @@ static void print_event(const struct gn_topology *t, uint32_t number, FILE *f)
 
 static void print_moment(uint32_t after, gn_time at, FILE *f)
 {
-	char text[GN_UNIT_TEXT];
-
 	if (at || !after)
-		fprintf(f, " at %s", duration_text(at, text));
+		fprintf(f, " at %s", GN_AS_DURATION(at));
 	if (after)
 		fprintf(f, " after command %u", after);
 }
@@ -422,7 +392,6 @@ static void print_moment(uint32_t after, gn_time at, FILE *f)
 static void print_command(const struct gn_topology *t, uint32_t i, FILE *f)
 {
 	const struct gn_command_plan *c = &t->commands[i];
-	char text[GN_UNIT_TEXT];
 
 	fprintf(f, "command %u", i + 1);
 	print_moment(c->after, c->at, f);
@@ -435,9 +404,9 @@ static void print_command(const struct gn_topology *t, uint32_t i, FILE *f)
 	if (c->ready.output)
 		fprintf(f, " ready output %s", c->ready.output);
 	if (c->timeout)
-		fprintf(f, " timeout %s", duration_text(c->timeout, text));
+		fprintf(f, " timeout %s", GN_AS_DURATION(c->timeout));
 	if (c->within)
-		fprintf(f, " within %s", duration_text(c->within, text));
+		fprintf(f, " within %s", GN_AS_DURATION(c->within));
 	print_escaped(f, " expect ", c->expectation);
 	print_escaped(f, ": ", c->command_text);
 	fputc('\n', f);
@@ -500,10 +469,8 @@ static void print_text(FILE *f, const char *label, const char *text)
 
 static void print_duration(FILE *f, const char *label, gn_dur d)
 {
-	char text[GN_UNIT_TEXT];
-
 	if (d && d != GN_NEVER)
-		fprintf(f, " %s %s", label, gn_unit_format(GN_QUANTITY_DURATION, d, text));
+		fprintf(f, " %s %s", label, GN_AS_DURATION(d));
 }
 
 static void print_nodes(const struct gn_topology *t, const char *label, const uint32_t *nodes, uint32_t n,
@@ -657,8 +624,6 @@ static void print_port_range(unsigned first, unsigned last, FILE *f)
 void gn_published_ports_print(const struct gn_topology *t, const struct gn_published_ports *ports,
 			      const char *prefix, FILE *f)
 {
-	char name[GN_NODE_NAME_MAX + 1];
-
 	for (uint32_t i = 0; ports && i < ports->n; i++) {
 		const struct gn_published_port *first = &ports->all[i];
 		const struct gn_ip *ip = &first->address;
@@ -670,11 +635,11 @@ void gn_published_ports_print(const struct gn_topology *t, const struct gn_publi
 			: ip->family	       ? GN_IP(ip)
 					       : "127.0.0.1");
 		print_port_range(first->host_port, ports->all[i].host_port, f);
-		fprintf(f, " -> %s", gn_node_name(t, first->node, name));
+		fprintf(f, " -> %s", GN_NODE_NAME(t, first->node));
 		print_port_range(first->port, ports->all[i].port, f);
 		fputs(first->udp ? "/udp" : "/tcp", f);
 		if (first->from != first->node)
-			fprintf(f, " from %s", gn_node_name(t, first->from, name));
+			fprintf(f, " from %s", GN_NODE_NAME(t, first->from));
 		fputc('\n', f);
 	}
 }

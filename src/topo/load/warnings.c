@@ -66,16 +66,14 @@ static bool is_parallel(const struct gn_topology *t, const struct gn_link *l)
 static int describe(const struct gn_topology *t, const struct gn_link *l, char *ret, size_t size)
 {
 	const gn_dur delay = delay_between(t, l->node[0], l->node[1]);
-	char detour[GN_UNIT_TEXT], own[GN_UNIT_TEXT];
 	int n = snprintf(ret, size, " %s - %s", t->nodes[l->node[0]].name, t->nodes[l->node[1]].name);
 
 	if (is_parallel(t, l))
 		return n + snprintf(ret + n, size - (size_t)n, " (linked twice)");
 	if (delay <= l->shape[0].delay)
 		return n;
-	return n + snprintf(ret + n, size - (size_t)n, " (%s apart instead of %s)",
-			    gn_unit_format(GN_QUANTITY_DURATION, delay, detour),
-			    gn_unit_format(GN_QUANTITY_DURATION, l->shape[0].delay, own));
+	return n + snprintf(ret + n, size - (size_t)n, " (%s apart instead of %s)", GN_AS_DURATION(delay),
+			    GN_AS_DURATION(l->shape[0].delay));
 }
 
 uint32_t gn_blocked_links_warning(const struct gn_topology *t, char ret[GN_BLOCKED_TEXT])
@@ -106,15 +104,13 @@ static void correlation_describe(const struct gn_topology *t, const struct gn_li
 				 const struct gn_shape *s, char ret[GN_CORRELATION_TEXT])
 {
 	const gn_dur above = gn_shape_correlated_above(s) / GN_MSEC * GN_MSEC;
-	char percent[GN_UNIT_TEXT], least[GN_UNIT_TEXT];
 
 	snprintf(ret, GN_CORRELATION_TEXT,
 		 "link %s - %s: correlation %s has no effect, because "
 		 "netem needs a jitter above %s and no distribution; "
 		 "remove it, or set \"order: kept\" to prevent reordering",
-		 t->nodes[l->node[0]].name, t->nodes[l->node[1]].name,
-		 gn_unit_format(GN_QUANTITY_PERCENT, s->correlation_ppm, percent),
-		 gn_unit_format(GN_QUANTITY_DURATION, above, least));
+		 t->nodes[l->node[0]].name, t->nodes[l->node[1]].name, GN_AS_PERCENT(s->correlation_ppm),
+		 GN_AS_DURATION(above));
 }
 
 uint32_t gn_correlation_warning(const struct gn_topology *t, char ret[GN_CORRELATION_TEXT])
@@ -209,7 +205,6 @@ static bool have_same_origin(const struct gn_topology *t)
 double gn_origin_text(const struct gn_topology *t, char ret[GN_ORIGIN_TEXT])
 {
 	const struct gn_gossip *g = &t->gossip;
-	char name[GN_NODE_NAME_MAX + 1];
 
 	*ret = '\0';
 	if (!have_same_origin(t))
@@ -227,6 +222,6 @@ double gn_origin_text(const struct gn_topology *t, char ret[GN_ORIGIN_TEXT])
 	if (ratio < UNUSUAL_RATIO)
 		return 0;
 	snprintf(ret, GN_ORIGIN_TEXT, "%s, which has %u partner%s, %.1f on average",
-		 gn_node_name(t, t->events->node, name), n, n == 1 ? "" : "s", average);
+		 GN_NODE_NAME(t, t->events->node), n, n == 1 ? "" : "s", average);
 	return ratio;
 }

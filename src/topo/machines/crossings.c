@@ -173,7 +173,6 @@ static void print_machine(const struct gn_topology *t, uint32_t machine, FILE *o
 static void print_crossings(const struct gn_placement *p, struct gn_crossing *all, FILE *out)
 {
 	const uint32_t n = p->n_machines;
-	char text[GN_UNIT_TEXT];
 
 	for (uint32_t lines = 0;; lines++) {
 		uint32_t best = 0, left = 0; /* nothing crosses from machine 0 to itself */
@@ -184,15 +183,14 @@ static void print_crossings(const struct gn_placement *p, struct gn_crossing *al
 		}
 		if (left && lines == CROSSINGS_PRINTED)
 			fprintf(out, "crossing between %u more pairs of machines, with at least %s\n", left,
-				gn_unit_format(GN_QUANTITY_DURATION, all[best].allowed, text));
+				GN_AS_DURATION(all[best].allowed));
 		if (!left || lines == CROSSINGS_PRINTED)
 			return;
 		struct gn_crossing *c = &all[best], *back = &all[best % n * n + best / n];
 		const uint32_t others = GN_MAX(c->links, back->links) - 1;
 
 		fprintf(out, "crossing %s - %s: %s, %s", p->machines[best / n].name,
-			p->machines[best % n].name, c->name,
-			gn_unit_format(GN_QUANTITY_DURATION, c->allowed, text));
+			p->machines[best % n].name, c->name, GN_AS_DURATION(c->allowed));
 		if (others)
 			fprintf(out, ", and %u more with at least this delay", others);
 		fputc('\n', out);

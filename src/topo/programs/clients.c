@@ -134,7 +134,6 @@ static void plan_times(struct draft *d)
 	const struct gn_raw_client *raw = d->raw;
 	struct gn_client_plan *c = d->c;
 	struct gn_topology *t = &d->p->t;
-	char text[2][GN_UNIT_TEXT];
 
 	if (raw->rate.at && raw->every.at)
 		gn_key_error(d->p, raw->every.at,
@@ -153,10 +152,8 @@ static void plan_times(struct draft *d)
 		return;
 	if (c->start >= end)
 		gn_diag_error(d->p->diag, gn_location_of(&raw->start, &raw->raw),
-			      "the client would start at %s, but %s ends at %s",
-			      gn_unit_format(GN_QUANTITY_DURATION, c->start, text[0]),
-			      end == c->until ? "it" : "the run",
-			      gn_unit_format(GN_QUANTITY_DURATION, end, text[1]));
+			      "the client would start at %s, but %s ends at %s", GN_AS_DURATION(c->start),
+			      end == c->until ? "it" : "the run", GN_AS_DURATION(end));
 	else if ((end - c->start) / c->interval > REQUESTS_MAX)
 		gn_diag_error(d->p->diag, raw->raw.loc,
 			      "the client would send %" PRIu64

@@ -150,7 +150,6 @@ static void plan_start(struct gn_planning *p, const struct gn_raw_node *n, struc
 {
 	const struct gn_field *f = &n->start;
 	const struct gn_raw_start *map = f->items;
-	char text[2][GN_UNIT_TEXT];
 
 	ret->delayed_start = f->at != NULL;
 	ret->start = map ? map->at.number : f->number;
@@ -159,8 +158,7 @@ static void plan_start(struct gn_planning *p, const struct gn_raw_node *n, struc
 
 	if (f->at && !p->raw->duration.bad && last >= p->t.duration)
 		gn_value_error(p, f->at, "the last program would start at %s, but the run ends after %s",
-			       gn_unit_format(GN_QUANTITY_DURATION, last, text[0]),
-			       gn_unit_format(GN_QUANTITY_DURATION, p->t.duration, text[1]));
+			       GN_AS_DURATION(last), GN_AS_DURATION(p->t.duration));
 }
 
 static void plan_stop(struct gn_planning *p, const struct gn_raw_stop *s, struct gn_program *ret)

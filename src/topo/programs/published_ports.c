@@ -104,7 +104,6 @@ static bool share_address(const struct gn_ip *a, const struct gn_ip *b)
 static bool add_port(struct gn_planning *p, const struct mapping *m, const struct gn_published_port *port)
 {
 	struct gn_published_ports *ports = p->t.published;
-	char name[GN_NODE_NAME_MAX + 1];
 
 	for (const struct gn_published_port *o = ports->all; o < ports->all + ports->n; o++) {
 		if (!o->host_port || o->host_port != port->host_port || o->host_last != o->host_port ||
@@ -115,7 +114,7 @@ static bool add_port(struct gn_planning *p, const struct mapping *m, const struc
 			return true; /* such as one item for 0.0.0.0 and one for :: */
 		gn_value_error(p, m->at,
 			       "the host port %u already leads to port %u of node %s; choose another one",
-			       o->host_port, o->port, gn_node_name(&p->t, o->node, name));
+			       o->host_port, o->port, GN_NODE_NAME(&p->t, o->node));
 		return false;
 	}
 	if (ports->n == GN_PUBLISHED_PORTS_MAX) {

@@ -164,17 +164,11 @@ static int choose_for(struct chooser *c, uint32_t selector, struct gn_err *err)
 /* Write the labels and the names of the chosen nodes. */
 static void describe_choice(const struct gn_topology *t, const struct gn_choice *c, FILE *labels, FILE *names)
 {
-	char name[GN_NODE_NAME_MAX + 1];
-
 	for (uint32_t i = 0; i < c->n; i++) {
 		if (!i || strcmp(c->of[i].label, c->of[i - 1].label))
 			fprintf(labels, "%s%s", i ? "; " : "", c->of[i].label);
 		for (uint32_t k = 0; k < c->of[i].n; k++)
-			fprintf(names, "%s%s",
-				k   ? ", "
-				: i ? "; "
-				    : "",
-				gn_node_name(t, c->of[i].nodes[k], name));
+			fprintf(names, "%s%s", k ? ", " : i ? "; " : "", GN_NODE_NAME(t, c->of[i].nodes[k]));
 	}
 }
 

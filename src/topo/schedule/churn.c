@@ -91,9 +91,7 @@ static void draw_one(struct churn *c, gn_time t, struct gn_random *random)
 {
 	struct gn_schedule *s = c->s;
 	uint32_t place = c->up[gn_random_below(random, c->n_up)];
-	char name[GN_NODE_NAME_MAX + 1];
-	const char *target =
-		gn_arena_format(&s->p->arena, "%s", gn_node_name(&s->p->t, c->nodes[place], name));
+	const char *target = gn_arena_format(&s->p->arena, "%s", GN_NODE_NAME(&s->p->t, c->nodes[place]));
 	struct gn_action a = { .at = t,
 			       .what = GN_ACTION_KILL,
 			       .targets = &c->nodes[place],

@@ -114,7 +114,6 @@ void gn_schedule_check_values(struct gn_schedule *s)
 {
 	GN_CLEANUP(gn_free_p) struct gn_shape **now = gn_alloc(2 * (size_t)s->p->t.n_links + 1, sizeof(*now));
 	struct gn_active_faults *f = gn_active_faults_new(&s->p->t);
-	char at[GN_UNIT_TEXT];
 	struct gn_err err;
 
 	for (size_t i = 0; i < s->n; i++) {
@@ -122,9 +121,8 @@ void gn_schedule_check_values(struct gn_schedule *s)
 
 		if (gn_fault_kind_of(a) != GN_FAULT_SET || change(s, f, a, now, &err) == 0)
 			continue;
-		gn_diag_error(s->p->diag, s->drafts[i].place, "at %s, %s %s: %s",
-			      gn_unit_format(GN_QUANTITY_DURATION, a->at, at), gn_action_name(a->what),
-			      a->detail, err.text);
+		gn_diag_error(s->p->diag, s->drafts[i].place, "at %s, %s %s: %s", GN_AS_DURATION(a->at),
+			      gn_action_name(a->what), a->detail, err.text);
 		gn_active_faults_revert(f, a); /* report each conflict only once */
 	}
 	gn_active_faults_free(f);
@@ -133,7 +131,6 @@ void gn_schedule_check_values(struct gn_schedule *s)
 void gn_schedule_check_overlaps(struct gn_schedule *s)
 {
 	struct gn_active_faults *f = gn_active_faults_new(&s->p->t);
-	char at[GN_UNIT_TEXT];
 	int r = 0;
 
 	for (size_t i = 0; !r && i < s->n; i++) {
@@ -144,8 +141,8 @@ void gn_schedule_check_overlaps(struct gn_schedule *s)
 		if (kind == GN_FAULT_PARTITION || kind == GN_FAULT_CUT || kind == GN_FAULT_PAIR)
 			r = gn_active_faults_apply(f, a, &note);
 		if (r == -E2BIG)
-			gn_diag_error(s->p->diag, s->drafts[i].place, "at %s, %s",
-				      gn_unit_format(GN_QUANTITY_DURATION, a->at, at), note);
+			gn_diag_error(s->p->diag, s->drafts[i].place, "at %s, %s", GN_AS_DURATION(a->at),
+				      note);
 	}
 	gn_active_faults_free(f);
 }

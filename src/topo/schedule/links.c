@@ -459,14 +459,13 @@ void gn_schedule_set(struct gn_schedule *s)
 static bool check_flap(struct gn_schedule *s, gn_time *ret_last)
 {
 	const struct gn_raw_action *raw = s->raw;
-	char text[2][GN_UNIT_TEXT];
 	gn_time last;
 
 	if (raw->down_for.number >= raw->every.number) {
 		gn_value_error(s->p, raw->down_for.at,
 			       "\"down_for\" must be shorter than the "
 			       "interval between link flaps (\"every: %s\")",
-			       gn_unit_format(GN_QUANTITY_DURATION, raw->every.number, text[0]));
+			       GN_AS_DURATION(raw->every.number));
 		return false;
 	}
 	if (__builtin_mul_overflow(raw->repeat.number - 1, raw->every.number, &last) ||
@@ -480,9 +479,8 @@ static bool check_flap(struct gn_schedule *s, gn_time *ret_last)
 	const bool rounds = last < s->p->t.duration;
 
 	gn_value_error(s->p, raw->repeat.at, "the last flap would be at %s, but the %s %s",
-		       gn_unit_format(GN_QUANTITY_DURATION, last, text[0]),
-		       rounds ? "last round is at" : "run ends after",
-		       gn_unit_format(GN_QUANTITY_DURATION, rounds ? end - 1 : s->p->t.duration, text[1]));
+		       GN_AS_DURATION(last), rounds ? "last round is at" : "run ends after",
+		       GN_AS_DURATION(rounds ? end - 1 : s->p->t.duration));
 	return false;
 }
 

@@ -22,7 +22,6 @@ enum gn_region_part gn_schedule_region_part(const struct gn_schedule *s)
 static bool resolve_running(struct gn_schedule *s, const struct gn_field *written, struct gn_name_list *list)
 {
 	struct gn_planning *p = s->p;
-	char text[GN_NODE_NAME_MAX + 1];
 
 	if (gn_planning_expand(p, written, gn_schedule_region_part(s), list))
 		return false;
@@ -33,7 +32,7 @@ static bool resolve_running(struct gn_schedule *s, const struct gn_field *writte
 			continue;
 		if (!p->members_invalid)
 			gn_value_error(p, written->at, "%s has no gossip process or program to act on",
-				       gn_node_name(&p->t, v, text));
+				       GN_NODE_NAME(&p->t, v));
 		return false;
 	}
 	return name->count;
@@ -142,14 +141,13 @@ static bool check_programs(struct gn_schedule *s, const struct gn_action *a, con
 			   struct gn_location place)
 {
 	const struct gn_topology *t = &s->p->t;
-	char text[GN_NODE_NAME_MAX + 1];
 
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		if (t->nodes && t->nodes[a->targets[i]].program)
 			continue;
 		gn_diag_error(s->p->diag, place,
 			      "\"%s\" applies only to a program, but %s has no \"command\"", what,
-			      gn_node_name(t, a->targets[i], text));
+			      GN_NODE_NAME(t, a->targets[i]));
 		return false;
 	}
 	return true;
@@ -513,8 +511,7 @@ static void check_new_address(struct gn_schedule *s, size_t first)
 	const struct gn_action *a = &s->drafts[first].action;
 	const struct gn_topology *t = &s->p->t;
 	const struct gn_yaml *y = s->raw->ip.at;
-	char text[GN_NODE_NAME_MAX + 1];
-	const char *name = gn_node_name(t, a->targets[0], text);
+	const char *name = GN_NODE_NAME(t, a->targets[0]);
 
 	if (!new_address(s->raw))
 		gn_value_error(

@@ -84,7 +84,6 @@ void gn_schedule_operation(struct gn_schedule *s)
 			       .may_fail = raw->may_fail.number,
 			       .value = raw->lasting.number,
 			       .target = gn_schedule_text(s, raw->node.at) };
-	char text[GN_NODE_NAME_MAX + 1];
 
 	if (!o)
 		gn_value_error(s->p, name->at, "unknown operation \"%s\"; declare it under \"operations\"",
@@ -102,7 +101,7 @@ void gn_schedule_operation(struct gn_schedule *s)
 		gn_value_error(
 			s->p, raw->node.at,
 			"the operation \"%s\" is not declared for %s; add that node to its key \"node\"",
-			o->name, gn_node_name(&s->p->t, unsuitable, text));
+			o->name, GN_NODE_NAME(&s->p->t, unsuitable));
 	a.detail = o->name;
 	end.detail = gn_arena_format(&s->p->arena, "undo %s", o->name);
 	gn_schedule_add_fault(s, a, end);

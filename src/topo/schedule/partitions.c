@@ -22,8 +22,6 @@ bool gn_separates_nodes(const struct gn_topology *t, const struct gn_reachabilit
 
 bool gn_partition_warning(const struct gn_topology *t, char ret[GN_PARTITION_TEXT])
 {
-	char at[GN_UNIT_TEXT];
-
 	*ret = '\0';
 	for (uint32_t i = 0; i < t->n_actions && !*ret; i++) {
 		const struct gn_action *a = &t->actions[i];
@@ -31,7 +29,7 @@ bool gn_partition_warning(const struct gn_topology *t, char ret[GN_PARTITION_TEX
 		if (a->sides && !gn_separates_nodes(t, &a->sides->reach, false))
 			snprintf(ret, GN_PARTITION_TEXT, "the %s %s%s " GN_SEPARATES_NO_HOSTS,
 				 gn_action_name(a->what), a->after ? "after a command" : "at ",
-				 a->after ? "" : gn_unit_format(GN_QUANTITY_DURATION, a->at, at));
+				 a->after ? "" : GN_AS_DURATION(a->at));
 	}
 	return *ret;
 }
@@ -83,15 +81,15 @@ static void warn(const struct gn_schedule *s, const struct gn_draft_action *late
 		 const uint32_t nodes[2])
 {
 	const struct gn_draft_action *earlier = s->drafts;
-	char place[GN_LOCATION_TEXT], names[2][GN_NODE_NAME_MAX + 1];
+	char place[GN_LOCATION_TEXT];
 
 	while (earlier->number != earlier_fault)
 		earlier++;
 	gn_yaml_warn(s->p->reader, later->place,
 		     "this partition replaces the one at %s, which still lasts, and so reconnects %s and %s; "
 		     "use \"cut\", which adds to a partition, or end the earlier one first",
-		     gn_location_text(s->p->diag, earlier->place, place),
-		     gn_node_name(&s->p->t, nodes[0], names[0]), gn_node_name(&s->p->t, nodes[1], names[1]));
+		     gn_location_text(s->p->diag, earlier->place, place), GN_NODE_NAME(&s->p->t, nodes[0]),
+		     GN_NODE_NAME(&s->p->t, nodes[1]));
 }
 
 void gn_warn_replaced_partitions(const struct gn_schedule *s)

@@ -77,7 +77,6 @@ void gn_schedule_prepare(struct gn_schedule *s, const struct gn_action *a, const
 	const unsigned needed = preparation_named(faults)->mask;
 	const struct gn_location place = gn_schedule_targets(s)->at->loc;
 	struct gn_planning *p = s->p;
-	char text[GN_NODE_NAME_MAX + 1];
 
 	for (uint32_t i = 0; i < a->n_targets; i++) {
 		const uint32_t v = a->targets[i];
@@ -86,7 +85,7 @@ void gn_schedule_prepare(struct gn_schedule *s, const struct gn_action *a, const
 			gn_diag_error(p->diag, place,
 				      "the action \"%s\" works only on programs, but %s runs only a gossip "
 				      "process; slow that down with \"pause\" or \"cpu\"",
-				      gn_action_name(a->what), gn_node_name(&p->t, v, text));
+				      gn_action_name(a->what), GN_NODE_NAME(&p->t, v));
 			return;
 		}
 		if (needed & GN_PREPARED_DISK && gn_has_real_disk(&p->t, v)) {

@@ -184,16 +184,14 @@ static bool check_time(struct gn_schedule *s)
 	const struct gn_field *at = &s->raw->at;
 	const struct gn_location place = gn_location_of(at, &s->raw->shape.raw);
 	const gn_time end = gn_schedule_end(&s->p->t);
-	char text[2][GN_UNIT_TEXT];
 
 	if (at->number < end)
 		return true;
 	const bool rounds = at->number < s->p->t.duration;
 
-	gn_diag_error(s->p->diag, place, "the action would be at %s, but %s %s",
-		      gn_unit_format(GN_QUANTITY_DURATION, at->number, text[0]),
+	gn_diag_error(s->p->diag, place, "the action would be at %s, but %s %s", GN_AS_DURATION(at->number),
 		      rounds ? "with \"clock: rounds\" the last round is at" : "the run ends after",
-		      gn_unit_format(GN_QUANTITY_DURATION, rounds ? end - 1 : s->p->t.duration, text[1]));
+		      GN_AS_DURATION(rounds ? end - 1 : s->p->t.duration));
 	return false;
 }
 

@@ -185,7 +185,6 @@ static void widen_to_regions(struct gn_planning *p, const struct gn_raw_selector
 {
 	struct gn_name *names = gn_arena_alloc(&p->arena, GN_REGIONS_MAX * sizeof(*names));
 	bool is_listed[GN_REGIONS_MAX] = { false };
-	char name[GN_NODE_NAME_MAX + 1];
 
 	s->residents = s->candidates;
 	s->n_residents = s->n_candidates;
@@ -198,7 +197,7 @@ static void widen_to_regions(struct gn_planning *p, const struct gn_raw_selector
 			gn_value_error(
 				p, raw->scope.at,
 				"%s is in no region; place it with \"regions\" and \"region\", or remove \"scope\"",
-				gn_node_name(&p->t, *v, name));
+				GN_NODE_NAME(&p->t, *v));
 			return;
 		}
 		if (!is_listed[r - p->t.regions->all])

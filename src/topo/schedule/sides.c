@@ -74,7 +74,6 @@ static bool is_listed_by_region(const struct draft *d, uint32_t node, uint32_t s
 static int put_node(struct draft *d, const struct gn_field *written, uint32_t node, uint32_t side)
 {
 	const uint16_t before = d->set_of[node];
-	char text[GN_NODE_NAME_MAX + 1];
 
 	if (before == UNLISTED) {
 		d->set_of[node] = (uint16_t)side;
@@ -84,7 +83,7 @@ static int put_node(struct draft *d, const struct gn_field *written, uint32_t no
 		if (is_listed_by_region(d, node, side))
 			return 0;
 		gn_value_error(d->s->p, written->at, "%s is listed twice in one %s",
-			       gn_node_name(&d->s->p->t, node, text),
+			       GN_NODE_NAME(&d->s->p->t, node),
 			       is_cut(d) ? "set of the cut" : "part of the partition");
 		return -EINVAL;
 	}
@@ -101,7 +100,6 @@ static int put_node(struct draft *d, const struct gn_field *written, uint32_t no
 static int put_name(struct draft *d, const struct gn_field *written, uint32_t side)
 {
 	struct gn_planning *p = d->s->p;
-	char text[GN_NODE_NAME_MAX + 1];
 	struct gn_name name;
 	int r = 0;
 
@@ -110,7 +108,7 @@ static int put_name(struct draft *d, const struct gn_field *written, uint32_t si
 	if (name.count && gn_bridges(gn_group_of(&p->t, name.first)->kind)) {
 		gn_value_error(p, written->at,
 			       "%s is a switch or hub; a %s can list only hosts and routers%s",
-			       gn_node_name(&p->t, name.first, text), d->verb,
+			       GN_NODE_NAME(&p->t, name.first), d->verb,
 			       is_cut(d) ? ", and \"down\" takes a link down" : "");
 		return -EINVAL;
 	}

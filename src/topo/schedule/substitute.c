@@ -33,11 +33,10 @@ static void substitution_done(struct substitution *b)
 static void name_nodes(struct substitution *b, uint32_t selector, const uint32_t *nodes, uint32_t n)
 {
 	struct gn_name *of = gn_arena_alloc(&b->scratch, n * sizeof(*of));
-	char name[GN_NODE_NAME_MAX + 1];
 
 	for (uint32_t i = 0; i < n; i++) {
 		of[i] = (struct gn_name){ .first = nodes[i], .count = 1 };
-		of[i].text = gn_arena_format(&b->scratch, "%s", gn_node_name(&b->s->p->t, nodes[i], name));
+		of[i].text = gn_arena_format(&b->scratch, "%s", GN_NODE_NAME(&b->s->p->t, nodes[i]));
 	}
 	b->names[selector] = (struct names){ .of = of, .n = n };
 }
