@@ -84,27 +84,19 @@ static void pairs_remove(struct pair_set *s, uint32_t a, uint32_t b)
 	s->slots[hole] = 0;
 }
 
-static int make_star(const struct gn_graph_spec *spec, struct gn_edges *g)
+/* A tree with @branching 1 is a line, and one with @branching equal to @nodes is a star. */
+static int make_tree(uint32_t nodes, uint32_t branching, struct gn_edges *g)
 {
 	int r = 0;
 
-	for (uint32_t v = 1; !r && v < spec->nodes; v++)
-		r = gn_edges_add(g, 0, v);
-	return r;
-}
-
-static int make_line(const struct gn_graph_spec *spec, struct gn_edges *g)
-{
-	int r = 0;
-
-	for (uint32_t v = 1; !r && v < spec->nodes; v++)
-		r = gn_edges_add(g, v - 1, v);
+	for (uint32_t v = 1; !r && v < nodes; v++)
+		r = gn_edges_add(g, (v - 1) / branching, v);
 	return r;
 }
 
 static int make_ring(const struct gn_graph_spec *spec, struct gn_edges *g)
 {
-	int r = make_line(spec, g);
+	int r = make_tree(spec->nodes, 1, g);
 
 	return r ? r : gn_edges_add(g, spec->nodes - 1, 0);
 }
@@ -119,15 +111,6 @@ static int make_grid(const struct gn_graph_spec *spec, struct gn_edges *g)
 		if (!r && v + spec->columns < spec->nodes)
 			r = gn_edges_add(g, v, v + spec->columns);
 	}
-	return r;
-}
-
-static int make_tree(const struct gn_graph_spec *spec, struct gn_edges *g)
-{
-	int r = 0;
-
-	for (uint32_t v = 1; !r && v < spec->nodes; v++)
-		r = gn_edges_add(g, (v - 1) / spec->branching, v);
 	return r;
 }
 
@@ -247,9 +230,8 @@ static int make_gnm(const struct gn_graph_spec *spec, struct gn_rand *rand, stru
 static int make_barabasi_albert(const struct gn_graph_spec *spec, struct gn_rand *rand, struct gn_edges *g)
 {
 	uint32_t m = (uint32_t)spec->edges;
-	const struct gn_graph_spec seed = { .nodes = m + 1 };
 	GN_CLEANUP(gn_free_p) uint32_t *chosen_by = calloc(spec->nodes, sizeof(*chosen_by));
-	int r = chosen_by ? make_star(&seed, g) : -ENOMEM;
+	int r = chosen_by ? make_tree(m + 1, m + 1, g) : -ENOMEM;
 
 	for (uint32_t v = m + 1; !r && v < spec->nodes; v++) {
 		/* A random end of a random edge selects a vertex in proportion to its degree. */
@@ -529,15 +511,15 @@ int gn_graph_make(const struct gn_graph_spec *spec, struct gn_rand *rand, struct
 {
 	switch (spec->graph) {
 	case GN_GRAPH_STAR:
-		return make_star(spec, ret);
+		return make_tree(spec->nodes, spec->nodes, ret);
 	case GN_GRAPH_LINE:
-		return make_line(spec, ret);
+		return make_tree(spec->nodes, 1, ret);
 	case GN_GRAPH_RING:
 		return make_ring(spec, ret);
 	case GN_GRAPH_GRID:
 		return make_grid(spec, ret);
 	case GN_GRAPH_TREE:
-		return make_tree(spec, ret);
+		return make_tree(spec->nodes, spec->branching, ret);
 	case GN_GRAPH_FULL:
 		return make_full(spec, ret);
 	case GN_GRAPH_K_REGULAR:
