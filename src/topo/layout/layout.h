@@ -50,10 +50,6 @@ int gn_planning_add_link(struct gn_planning *p, uint32_t a, uint32_t b, const st
  */
 int gn_planning_spread(struct gn_planning *p, const struct gn_raw_link *l, const struct gn_shape shape[2]);
 
-/* Divide @members like `spread:` among the weighted names @over, each of which must be a single node. Store
- * each name's number of members in @ret. */
-void gn_planning_shares(struct gn_planning *p, const struct gn_field *over, uint32_t members, uint32_t *ret);
-
 /* Assign the nodes of the entry @n, which are the nodes from @first on, to its classes.
  */
 void gn_planning_classes(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first);

@@ -84,7 +84,7 @@ static void put_next(struct placement *s, uint32_t *next, uint32_t region)
 /* Place the remaining nodes of an entry that has the key `region`, except a single node that has a choice. */
 static void place_as_written(struct placement *s, const struct gn_yaml *y, struct entry *e)
 {
-	uint32_t regions[GN_REGIONS_MAX], shares[GN_REGIONS_MAX], v = e->nodes.first, left = 0;
+	uint32_t regions[GN_REGIONS_MAX], v = e->nodes.first, left = 0;
 	struct gn_field names;
 
 	for (uint32_t i = 0; i < e->nodes.count; i++)
@@ -99,8 +99,12 @@ static void place_as_written(struct placement *s, const struct gn_yaml *y, struc
 	if (!read_regions(s->p, y, &names, regions))
 		return;
 	if (has_weights(y)) {
-		gn_planning_shares(s->p, &names, left, shares);
+		const struct gn_field *weights = names.items;
+		uint64_t shares[GN_REGIONS_MAX] = { 0 };
 
+		for (uint32_t i = 0; i < names.n; i++)
+			shares[i] = weights[i].number;
+		gn_planning_apportion(shares, names.n, left);
 		for (uint32_t i = 0; i < names.n; i++)
 			while (shares[i]--)
 				put_next(s, &v, regions[i]);
