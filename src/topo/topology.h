@@ -675,8 +675,7 @@ static inline void gn_mac_of(uint32_t ip, uint8_t mac[6])
 		0x02, 0x00, (uint8_t)(ip >> 24), (uint8_t)(ip >> 16), (uint8_t)(ip >> 8), (uint8_t)ip
 	};
 
-	for (int i = 0; i < 6; i++)
-		mac[i] = bytes[i];
+	memcpy(mac, bytes, sizeof(bytes));
 }
 
 /*

@@ -85,18 +85,15 @@ static bool expects_host(const char *word, size_t n)
 static uint32_t node_of(const struct gn_planning *p, const char *word, size_t n)
 {
 	char name[GN_NODE_NAME_MAX + 1] = "";
-	uint32_t number = 0;
 
 	if (n > GN_NODE_NAME_MAX)
 		return GN_NONE;
 	memcpy(name, word, n);
-	const struct gn_name *found = gn_names_find(&p->names, name);
+	const uint32_t found = gn_topology_find(&p->t, name);
 
-	if (!found)
-		found = gn_names_group_of(&p->names, name, &number);
-	if (!found || found->only || (found->group && !number))
+	if (found == GN_NONE)
 		return GN_NONE;
-	const uint32_t node = gn_network_owner(&p->t, found->first + (number ? number - 1 : 0));
+	const uint32_t node = gn_network_owner(&p->t, found);
 
 	return p->t.nodes[node].ip ? node : GN_NONE;
 }

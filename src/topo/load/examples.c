@@ -24,21 +24,14 @@ struct examples {
 	int n;
 };
 
-static bool ends_with(const char *text, const char *suffix)
-{
-	size_t n = strlen(text), suffix_len = strlen(suffix);
-
-	return n > suffix_len && !strcmp(text + n - suffix_len, suffix);
-}
-
 static int is_topology(const struct dirent *e)
 {
-	return ends_with(e->d_name, GN_TOPOLOGIES) && !ends_with(e->d_name, GN_STUDIES);
+	return gn_ends_with(e->d_name, GN_TOPOLOGIES) && !gn_ends_with(e->d_name, GN_STUDIES);
 }
 
 static int is_study(const struct dirent *e)
 {
-	return ends_with(e->d_name, GN_STUDIES);
+	return gn_ends_with(e->d_name, GN_STUDIES);
 }
 
 /* List the examples with the given suffix, and strip the suffix from their names. */
@@ -87,7 +80,7 @@ static int fail_if_example(const char *path, const char *suffix, struct gn_err *
 
 	if (!access(path, F_OK))
 		return 0;
-	if (ends_with(name, suffix))
+	if (gn_ends_with(name, suffix))
 		name[strlen(name) - strlen(suffix)] = '\0';
 	if (!is_example(name, suffix))
 		return 0;

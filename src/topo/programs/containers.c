@@ -15,20 +15,6 @@
 
 /* ---- paths of this machine ---- */
 
-/* Append the components of @rest to the absolute path @path, which has room for them. */
-static void append_components(char *path, const char *rest)
-{
-	for (size_t n; *(rest += strspn(rest, "/")); rest += n) {
-		char *end = path + strlen(path);
-
-		n = strcspn(rest, "/");
-		if (n == 2 && !strncmp(rest, "..", n))
-			*GN_MAX(strrchr(path, '/'), path + 1) = '\0';
-		else if (n != 1 || *rest != '.')
-			sprintf(end, "%s%.*s", path[1] ? "/" : "", (int)n, rest);
-	}
-}
-
 /* Return an absolute copy of @path in which the longest existing prefix is resolved. */
 static char *resolve_prefix(char *path)
 {
@@ -46,11 +32,9 @@ static char *resolve_prefix(char *path)
 	}
 	if (!prefix)
 		gn_out_of_memory();
-	/* cppcheck-suppress nullPointerRedundantCheck ; gn_out_of_memory() does not return */
-	char *all = gn_alloc(strlen(prefix) + strlen(path + n) + 2, 1);
+	GN_CLEANUP(gn_free_p) char *all = gn_format("%s/%s", prefix, path + n);
 
-	append_components(strcpy(all, prefix), path + n); /* cppcheck-suppress nullPointerRedundantCheck */
-	return all;
+	return gn_path_in_root("", all);
 }
 
 /* Return the absolute form of @path, which is relative to the file that contains @beside. Symbolic links are
