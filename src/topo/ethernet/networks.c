@@ -146,11 +146,9 @@ void gn_eth_net_interfaces(struct gn_eth_planner *ep)
 static bool reserve(struct gn_eth_planner *ep, uint32_t node, size_t routes, size_t neighbors)
 {
 	struct gn_setup *s = &ep->e->setups[node];
-	struct gn_neighbor *all = gn_planning_array(ep->p, s->n_neighbors + neighbors, sizeof(*all));
 
-	for (uint32_t k = 0; k < s->n_neighbors; k++)
-		all[k] = s->neighbors[k];
-	s->neighbors = all;
+	s->neighbors = gn_planning_copy(ep->p, s->neighbors, s->n_neighbors, s->n_neighbors + neighbors,
+					sizeof(*s->neighbors));
 	return gn_eth_reserve_routes(ep, node, routes);
 }
 

@@ -108,7 +108,7 @@ static bool check(struct gn_planning *p, const struct gn_yaml *y, uint32_t node,
 /* Return a new array with the @n elements of @all, followed by a copy of the element @k. */
 static void *with_copy(struct gn_planning *p, const void *all, size_t n, size_t k, size_t size)
 {
-	char *longer = memcpy(gn_planning_array(p, n + 1, size), all, n * size);
+	char *longer = gn_planning_copy(p, all, n, n + 1, size);
 
 	memcpy(longer + n * size, longer + k * size, size);
 	return longer;
@@ -139,7 +139,6 @@ static void copy_routes(struct gn_planning *p, struct gn_setup *s, const struct 
 int gn_planning_new_addresses(struct gn_planning *p)
 {
 	const struct gn_raw_action *entries = p->raw->schedule.items;
-	char place[GN_LOCATION_TEXT];
 
 	for (const struct gn_action *a = p->t.actions; a < p->t.actions + p->t.n_actions; a++) {
 		if (!a->ip || gn_may_have_address(&p->t, a->targets[0], a->ip))
@@ -153,8 +152,7 @@ int gn_planning_new_addresses(struct gn_planning *p)
 		if (!list) {
 			list = p->ethernet->new_addresses = gn_planning_array(p, 1, sizeof(*list));
 			list->all = gn_planning_array(p, p->t.n_actions, sizeof(*list->all));
-			gn_location_text(p->diag, y->key_loc, place);
-			list->place = gn_arena_format(&p->arena, "%s", place);
+			list->place = gn_planning_location_text(p, y->key_loc);
 		}
 		list->all[list->n++] = o;
 		for (uint32_t v = 0; p->nets && v < p->t.n_nodes; v++)

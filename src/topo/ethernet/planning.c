@@ -94,11 +94,9 @@ static void keep_paths_for_simulator(struct gn_eth_planner *ep)
 
 	for (uint32_t i = 0; i < p->t.n_links; i++)
 		same &= !p->links[i].blocked;
-	struct gn_node *copy = same ? gn_planning_array(ep->p, p->t.n_nodes, sizeof(*copy)) : NULL;
-
-	for (uint32_t v = 0; copy && v < p->t.n_nodes; v++)
-		copy[v] = p->nodes[v];
-	ep->e->direct_nodes = copy;
+	if (same)
+		ep->e->direct_nodes =
+			gn_planning_copy(ep->p, p->nodes, p->t.n_nodes, p->t.n_nodes, sizeof(*p->nodes));
 }
 
 /* Discard the spanning tree and the routes planned for `lan: direct`. Ethernet switches compute their own

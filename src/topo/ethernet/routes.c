@@ -271,10 +271,6 @@ bool gn_eth_reserve_routes(struct gn_eth_planner *ep, uint32_t node, size_t more
 	if (s->routes && s->n_routes + more <= s->cap_routes)
 		return true;
 	s->cap_routes = GN_MAX(s->n_routes + (uint32_t)more, 2 * s->n_routes);
-	struct gn_ip_route *routes = gn_planning_array(ep->p, s->cap_routes, sizeof(*routes));
-
-	for (uint32_t k = 0; k < s->n_routes; k++)
-		routes[k] = s->routes[k];
-	s->routes = routes;
+	s->routes = gn_planning_copy(ep->p, s->routes, s->n_routes, s->cap_routes, sizeof(*s->routes));
 	return true;
 }

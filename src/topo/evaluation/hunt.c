@@ -130,9 +130,7 @@ int gn_planning_hunt(struct gn_planning *p)
 	const struct gn_field *block = &p->raw->hunt;
 	const struct gn_raw_hunt *raw = block->items ? block->items : &invalid;
 	struct gn_hunt_plan *h = gn_arena_alloc(&p->arena, sizeof(*h));
-	char place[GN_LOCATION_TEXT];
 
-	gn_location_text(p->diag, block->at ? block->at->key_loc : gn_planning_start(p), place);
 	*h = (struct gn_hunt_plan){
 		.ignored = read_mask(p, raw, "ignore"),
 		.max_faults = (uint32_t)raw->max_faults.number,
@@ -144,7 +142,7 @@ int gn_planning_hunt(struct gn_planning *p)
 		.after = raw->after.at ? raw->after.number : GN_NEVER,
 		.has_duration = p->raw->duration.at != NULL,
 		.has_seeded_links = has_seeded_links(p->raw),
-		.place = gn_arena_format(&p->arena, "%s", place),
+		.place = gn_planning_location_text(p, block->at ? block->at->key_loc : gn_planning_start(p)),
 	};
 	p->t.hunt = h;
 	read_kinds(p, raw, h);

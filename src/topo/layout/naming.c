@@ -32,12 +32,11 @@ static void check_count(struct gn_planning *p, const struct gn_field *aliases)
 const char *const *gn_planning_aliases(struct gn_planning *p, const struct gn_field *f)
 {
 	const struct gn_field *items = f->items;
-	const char **names = gn_planning_array(p, f->n, sizeof(*names));
 
 	check_count(p, f);
 	for (uint32_t k = 0; k < f->n; k++)
-		check_name(p, names[k] = items[k].text, DOMAIN_NAME_MAX, items[k].at->loc);
-	return names;
+		check_name(p, items[k].text, DOMAIN_NAME_MAX, items[k].at->loc);
+	return gn_planning_words(p, f);
 }
 
 /* Expand the @n names of @items, which have at most @max characters, for each member of @g in turn. */

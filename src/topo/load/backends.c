@@ -64,7 +64,6 @@ static void record(struct gn_planning *p, const struct gn_key *k, const struct g
 	const struct gn_key_support *s = k->support;
 	const unsigned ignored_by = s->unless & features_of(&p->t) ? 0 : s->ignored_by;
 	struct gn_unsupported_key **end = &p->unsupported;
-	char place[GN_LOCATION_TEXT];
 
 	for (; *end; end = &(*end)->next) {
 		if ((*end)->key->support == s && !strcmp((*end)->key->name, k->name))
@@ -73,13 +72,13 @@ static void record(struct gn_planning *p, const struct gn_key *k, const struct g
 	struct gn_unsupported_key *u = *end = gn_arena_alloc(&p->arena, sizeof(*u));
 
 	/* An error concerns the whole node or schedule entry. */
-	gn_location_text(p->diag, s->error && map != p->tree ? map->loc : y->key_loc, place);
-	*u = (struct gn_unsupported_key){ .key = k, .place = gn_arena_format(&p->arena, "%s", place) };
+	u->place = gn_planning_location_text(p, s->error && map != p->tree ? map->loc : y->key_loc);
+	u->key = k;
 	if (ignored_by == GN_BACKEND_ANY && !s->unless_distributed) {
 		gn_yaml_warn(p->reader, y->key_loc, "the key \"%s\" has no effect %s", k->name, s->warning);
 	} else if (ignored_by) {
-		u->warning = gn_arena_format(&p->arena, "%s: the key \"%s\" has no effect %s", place, k->name,
-					     s->warning);
+		u->warning = gn_arena_format(&p->arena, "%s: the key \"%s\" has no effect %s", u->place,
+					     k->name, s->warning);
 	}
 }
 

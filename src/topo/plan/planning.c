@@ -29,6 +29,23 @@ const struct gn_limits *gn_limits_default(void)
 
 /* ---- commands and texts ---- */
 
+gn_strv gn_planning_words(struct gn_planning *p, const struct gn_field *list)
+{
+	const struct gn_field *items = list->items;
+	const char **words = gn_planning_array(p, list->n + 1, sizeof(*words));
+
+	for (uint32_t i = 0; i < list->n; i++)
+		words[i] = items[i].text;
+	return words;
+}
+
+const char *gn_planning_location_text(struct gn_planning *p, struct gn_location at)
+{
+	char text[GN_LOCATION_TEXT];
+
+	return gn_arena_format(&p->arena, "%s", gn_location_text(p->diag, at, text));
+}
+
 void gn_planning_command(struct gn_planning *p, const struct gn_field *written, gn_strv *ret)
 {
 	static const char *const shell[] = { "/bin/sh", "-c" };

@@ -93,6 +93,10 @@ struct gn_planning {
 /* Copy a map or a list of NAME=VALUE strings. If @written has errors, *@ret_n is 0. */
 void gn_planning_texts(struct gn_planning *p, const struct gn_field *written,
 		       const struct gn_named_text **ret, uint32_t *ret_n);
+/* Return the texts of the items of @list. */
+gn_strv gn_planning_words(struct gn_planning *p, const struct gn_field *list);
+/* Return @at as "FILE:LINE:COL", in a text that lives as long as the topology. */
+const char *gn_planning_location_text(struct gn_planning *p, struct gn_location at);
 /* Build the argument vector for the command @written from a topology file. *@ret is NULL if the command
  * has an error. */
 void gn_planning_command(struct gn_planning *p, const struct gn_field *written, gn_strv *ret);
@@ -161,4 +165,13 @@ int gn_planning_expand(struct gn_planning *p, const struct gn_field *written, en
 static inline void *gn_planning_array(struct gn_planning *p, size_t n, size_t size)
 {
 	return gn_arena_alloc(&p->arena, n * size);
+}
+
+/* Allocate such an array of @room elements that begins with the @n elements of @from. */
+static inline void *gn_planning_copy(struct gn_planning *p, const void *from, size_t n, size_t room,
+				     size_t size)
+{
+	void *copy = gn_planning_array(p, room, size);
+
+	return n ? memcpy(copy, from, n * size) : copy;
 }

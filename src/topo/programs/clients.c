@@ -51,8 +51,7 @@ static void resolve(struct gn_planning *p, const struct gn_field *written, enum 
 				for (uint32_t k = 0; k < name->count; k++)
 					all[n++] = name->first + k;
 	}
-	*ret = gn_arena_alloc(&p->arena, (n + 1) * sizeof(*all));
-	memcpy(*ret, all, n * sizeof(*all));
+	*ret = gn_planning_copy(p, all, n, n + 1, sizeof(*all));
 	*ret_n = n;
 }
 

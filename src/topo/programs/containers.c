@@ -614,16 +614,6 @@ static void reject_host_key(struct gn_planning *p, const struct gn_field *f, con
 			     instead);
 }
 
-static gn_strv vector_of(struct gn_planning *p, const struct gn_field *list)
-{
-	const struct gn_field *items = list->items;
-	const char **words = gn_arena_alloc(&p->arena, (list->n + 1) * sizeof(*words));
-
-	for (uint32_t i = 0; i < list->n; i++)
-		words[i] = items[i].text;
-	return words;
-}
-
 static gn_strv plan_words(struct gn_planning *p, const struct gn_field *written, bool *ret_expands)
 {
 	const char *rest = "";
@@ -633,7 +623,7 @@ static gn_strv plan_words(struct gn_planning *p, const struct gn_field *written,
 		return NULL;
 	*ret_expands = written->at->kind == GN_YAML_SCALAR;
 	if (!*ret_expands)
-		return vector_of(p, written);
+		return gn_planning_words(p, written);
 	const int r = gn_split_words(&p->arena, written->at->text, &words, &rest);
 
 	if (r == -EINVAL)
@@ -670,7 +660,7 @@ static void plan_options(struct gn_planning *p, const struct gn_raw_container *c
 	ret->tty = c->tty.number;
 	ret->stdin_open = c->stdin_open.number;
 	ret->shm_size = c->shm_size.number;
-	ret->groups = vector_of(p, &c->group_add);
+	ret->groups = gn_planning_words(p, &c->group_add);
 	plan_privileges(p, c, ret);
 }
 

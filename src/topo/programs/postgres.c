@@ -154,27 +154,14 @@ static void plan_options(struct gn_planning *p, const struct gn_raw_database *ra
 	}
 }
 
-static void plan_setup(struct gn_planning *p, const struct gn_raw_database *raw, struct gn_database_plan *ret)
-{
-	const struct gn_field *items = raw->setup.items;
-	const uint32_t n = raw->setup.bad ? 0 : raw->setup.n;
-	const char **statements = gn_arena_alloc(&p->arena, (n + 1) * sizeof(*statements));
-
-	for (uint32_t i = 0; i < n; i++)
-		statements[i] = items[i].text;
-	ret->setup = statements;
-	ret->setup_timeout = raw->setup_timeout.number;
-}
-
 void gn_planning_lists_table(struct gn_planning *p, struct gn_database_plan *database)
 {
 	size_t n = 0;
 
 	while (database->setup[n])
 		n++;
-	const char **statements = gn_arena_alloc(&p->arena, (n + 3) * sizeof(*statements));
+	const char **statements = gn_planning_copy(p, database->setup, n, n + 3, sizeof(*statements));
 
-	memcpy(statements, database->setup, n * sizeof(*statements));
 	statements[n] =
 		"CREATE TABLE IF NOT EXISTS " GN_LISTS_TABLE " (key bigint PRIMARY KEY, list bigint[])";
 	statements[n + 1] = "DELETE FROM " GN_LISTS_TABLE;
@@ -191,10 +178,11 @@ static struct gn_database_plan *plan_connection(struct gn_planning *p, const str
 					  .database = raw->database.text,
 					  .password = raw->password.text,
 					  .connections = (uint32_t)raw->connections.number,
-					  .shared = CONNECTIONS_SHARED };
+					  .shared = CONNECTIONS_SHARED,
+					  .setup = gn_planning_words(p, &raw->setup),
+					  .setup_timeout = raw->setup_timeout.number };
 	ret->host = gn_planning_host(p, &raw->host, variables, &ret->server);
 	plan_options(p, raw, ret);
-	plan_setup(p, raw, ret);
 	return ret;
 }
 

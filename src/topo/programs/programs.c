@@ -175,10 +175,9 @@ static void plan_stop(struct gn_planning *p, const struct gn_raw_stop *s, struct
 static void plan_writable(struct gn_planning *p, const struct gn_field *written, struct gn_program *ret)
 {
 	const struct gn_field *items = written->items;
-	const char **paths = gn_arena_alloc(&p->arena, (written->n + 1) * sizeof(*paths));
+	gn_strv paths = gn_planning_words(p, written);
 
 	for (uint32_t i = 0; i < written->n && !written->bad; i++) {
-		paths[i] = items[i].text;
 		if (!gn_scalar_line(items[i].at, "writable", p->diag))
 			continue;
 		if (*paths[i] != '/' || has_dots(paths[i]) || access(paths[i], F_OK) < 0)

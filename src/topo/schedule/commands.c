@@ -84,13 +84,6 @@ static void plan_background(struct gn_schedule *s, struct gn_command_plan *c)
 	c->ready.timeout = ready->timeout.number;
 }
 
-static const char *place_text(struct gn_planning *p, struct gn_location at)
-{
-	char text[GN_LOCATION_TEXT];
-
-	return gn_arena_format(&p->arena, "%s", gn_location_text(p->diag, at, text));
-}
-
 /* Check that a command can be scheduled. Return false after reporting an error. */
 static bool can_run(struct gn_schedule *s)
 {
@@ -122,7 +115,7 @@ void gn_schedule_run(struct gn_schedule *s)
 		.entry = s->entry,
 		.at = raw->at.number,
 		.target = gn_schedule_text(s, raw->node.at),
-		.place = place_text(p, raw->shape.raw.loc),
+		.place = gn_planning_location_text(p, raw->shape.raw.loc),
 		.timeout = raw->timeout.at || raw->background.number ? raw->timeout.number : TIMEOUT,
 		.within = raw->within.number,
 		.background = raw->background.number,

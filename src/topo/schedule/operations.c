@@ -42,7 +42,6 @@ void gn_schedule_declare_operations(struct gn_schedule *s)
 void gn_schedule_add_operation_commands(struct gn_planning *p)
 {
 	const struct gn_raw_user_operation *raw = p->raw->operations.items;
-	char place[GN_LOCATION_TEXT];
 
 	for (uint32_t i = 0; i < 2 * p->t.n_operations; i++) {
 		const struct gn_user_operation *o = &p->t.operations[i / 2];
@@ -56,8 +55,7 @@ void gn_schedule_add_operation_commands(struct gn_planning *p)
 		c->n_nodes = o->n_nodes;
 		c->timeout = raw[i / 2].timeout.number;
 		c->command_text = gn_planning_command_text(p, written);
-		c->place =
-			gn_arena_format(&p->arena, "%s", gn_location_text(p->diag, written->at->loc, place));
+		c->place = gn_planning_location_text(p, written->at->loc);
 	}
 }
 

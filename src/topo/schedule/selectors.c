@@ -163,9 +163,9 @@ static void find_candidates(struct gn_schedule *s, const struct gn_raw_selector 
 	    : ret->is_triggered ? find_triggering(p, raw, trigger, &list)
 				: find_stateful(p, raw, &list))
 		return;
-	struct gn_name *groups = gn_arena_alloc(&p->arena, list.n * sizeof(*groups));
+	const struct gn_name *groups = gn_planning_copy(p, list.of, list.n, list.n, sizeof(*groups));
 
-	ret->groups = memcpy(groups, list.of, list.n * sizeof(*groups));
+	ret->groups = groups;
 	ret->n_groups = (uint32_t)list.n;
 	for (uint32_t i = 0; ret->role == GN_SELECTS_PART && i < ret->n_groups; i++) {
 		if (!gn_bridges(gn_group_of(&p->t, groups[i].first)->kind))
@@ -413,7 +413,6 @@ bool gn_schedule_read_selectors(struct gn_schedule *s)
 	struct gn_selection *selection = gn_arena_alloc(&p->arena, sizeof(*selection));
 	struct reading reading = { .s = s, .selection = selection };
 	const size_t errors = gn_diag_count(p->diag);
-	char place[GN_LOCATION_TEXT];
 
 	if (s->raw->when.at && !(selection->trigger = gn_schedule_read_trigger(s, selection)))
 		return false;
@@ -422,8 +421,7 @@ bool gn_schedule_read_selectors(struct gn_schedule *s)
 	gn_name_list_done(&reading.named);
 	keep_values(s, selection);
 	selection->selectors = gn_arena_alloc(&p->arena, selection->n * sizeof(*selection->selectors));
-	selection->place =
-		gn_arena_format(&p->arena, "%s", gn_location_text(p->diag, s->raw->shape.raw.loc, place));
+	selection->place = gn_planning_location_text(p, s->raw->shape.raw.loc);
 	for (uint32_t i = 0; i < selection->n; i++) {
 		if (!reading.selectors[i].label)
 			return false;

@@ -158,10 +158,8 @@ static void plan_once(struct substitution *b)
 
 static void *concatenate(struct gn_planning *p, const void *a, size_t n_a, const void *b, size_t n_b)
 {
-	char *both = gn_arena_alloc(&p->arena, n_a + n_b + 1);
+	char *both = gn_planning_copy(p, a, n_a, n_a + n_b + 1, 1);
 
-	if (n_a)
-		memcpy(both, a, n_a);
 	if (n_b)
 		memcpy(both + n_a, b, n_b);
 	return both;
