@@ -471,6 +471,19 @@ static inline struct gn_shape gn_pair_shape_at(const struct gn_topology *t, uint
 	return t->matrix ? gn_shape_of_pair(&t->matrix->pairs[pair]) : t->network;
 }
 
+/* Return the number of link directions or, in an ideal network, of paths. */
+static inline uint32_t gn_direction_count(const struct gn_topology *t)
+{
+	return gn_is_pairwise(t) ? gn_pair_count(t) : 2 * t->n_links;
+}
+
+/* Return the shaping that the file gives to one of them. */
+static inline struct gn_shape gn_written_shape(const struct gn_topology *t, uint32_t direction)
+{
+	return gn_is_pairwise(t) ? gn_pair_shape_at(t, direction)
+				 : t->links[direction / 2].shape[direction % 2];
+}
+
 static inline uint32_t gn_node_of(const struct gn_topology *t, uint32_t member)
 {
 	return t->gossip.members ? t->gossip.members[member] : member;

@@ -24,18 +24,14 @@ static void change(struct gn_pair_shape *now, const struct gn_shape *to, uint32_
 	*least = s.reorder_ppm ? 0 : GN_MIN(*least, gn_transit_of_path(now));
 }
 
-static struct gn_shape written_shape(const struct gn_topology *t, uint32_t place)
-{
-	return t->hidden_switch ? gn_pair_shape_at(t, place) : t->links[place / 2].shape[place % 2];
-}
-
 /* Replay the schedule, because one entry may shorten a delay while another has widened its jitter. */
-static void find_shortest(const struct gn_topology *t, gn_dur *least, uint32_t n)
+static void find_shortest(const struct gn_topology *t, gn_dur *least)
 {
+	const uint32_t n = gn_direction_count(t);
 	GN_CLEANUP(gn_free_p) struct gn_pair_shape *now = gn_alloc(n, sizeof(*now));
 
 	for (uint32_t i = 0; i < n; i++) {
-		const struct gn_shape s = written_shape(t, i);
+		const struct gn_shape s = gn_written_shape(t, i);
 
 		least[i] = GN_NEVER;
 		change(&now[i], &s, GN_SHAPE_ALL, &least[i]);
@@ -48,7 +44,7 @@ static void find_shortest(const struct gn_topology *t, gn_dur *least, uint32_t n
 		for (uint32_t i = 0; i < a->n_targets + a->n_pairs; i++) {
 			const uint32_t place = gn_action_place(a, i);
 			const struct gn_shape s = a->what == GN_ACTION_SET ? a->values[a->n_targets ? i : 0]
-									   : written_shape(t, place);
+									   : gn_written_shape(t, place);
 
 			change(&now[place], &s, a->fields, &least[place]);
 		}
@@ -83,10 +79,7 @@ void gn_transit_init(struct gn_transit *x, const struct gn_topology *t)
 
 	for (uint32_t v = 0; v < t->n_nodes; v++)
 		mark_hops(t, v, x->is_hop);
-	if (t->hidden_switch)
-		find_shortest(t, x->paths, gn_pair_count(t));
-	else
-		find_shortest(t, x->links, 2 * t->n_links);
+	find_shortest(t, t->hidden_switch ? x->paths : x->links);
 }
 
 void gn_transit_done(struct gn_transit *x)

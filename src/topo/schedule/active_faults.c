@@ -182,11 +182,9 @@ static size_t count_targets(const struct gn_topology *t, enum gn_fault_kind kind
 {
 	if (kind == GN_FAULT_PARTITION)
 		return 1;
-	if (kind == GN_FAULT_SET && gn_is_pairwise(t))
-		return gn_pair_count(t);
-	return kind == GN_FAULT_SET    ? 2 * (size_t)t->n_links
-	       : kind == GN_FAULT_DOWN ? t->n_links
-				       : t->n_nodes;
+	if (kind == GN_FAULT_SET)
+		return gn_direction_count(t);
+	return kind == GN_FAULT_DOWN ? t->n_links : t->n_nodes;
 }
 
 /* Return the head of the list of faults of @kind at a target. */
@@ -660,8 +658,7 @@ int gn_active_faults_shape(const struct gn_active_faults *f, uint32_t direction,
 			   struct gn_shape *ret, struct gn_err *err)
 {
 	const struct gn_topology *t = f->t;
-	struct gn_shape now = gn_is_pairwise(t) ? gn_pair_shape_at(t, direction)
-						: t->links[direction / 2].shape[direction % 2];
+	struct gn_shape now = gn_written_shape(t, direction);
 	uint32_t k = latest_at(f, GN_FAULT_SET, direction);
 
 	for (uint32_t taken = 0; k != NO_FAULT; k = f->all[k].before) {

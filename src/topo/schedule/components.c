@@ -85,14 +85,8 @@ static bool has_failed(const struct gn_topology *t, const struct gn_active_fault
 	if (f && gn_active_fault_at(f, GN_FAULT_SET, direction) &&
 	    !gn_active_faults_shape(f, direction, 0, &now, NULL))
 		return loses_all(&now);
-	now = gn_is_pairwise(t) ? gn_pair_shape_at(t, direction)
-				: t->links[direction / 2].shape[direction % 2];
+	now = gn_written_shape(t, direction);
 	return loses_all(&now);
-}
-
-static uint32_t count_directions(const struct gn_topology *t)
-{
-	return gn_is_pairwise(t) ? gn_pair_count(t) : 2 * t->n_links;
 }
 
 static uint8_t side_of(const struct gn_components *c, uint32_t member)
@@ -135,7 +129,7 @@ bool gn_components_update_links(struct gn_components *c, const struct gn_active_
 	bool changed = copy_rules(c, f ? gn_active_faults_pair_rules(f) : NULL);
 
 	c->any_failed = false;
-	for (uint32_t d = 0; d < count_directions(t); d++) {
+	for (uint32_t d = 0; d < gn_direction_count(t); d++) {
 		const bool failed = has_failed(t, f, d);
 
 		changed |= c->failed[d] != failed;
@@ -689,7 +683,7 @@ int gn_components_new(const struct gn_topology *t, struct gn_components **ret)
 		.t = t,
 		.has_all_routes = t->ethernet && has_all_routes(t),
 		.reached = t->ethernet ? gn_alloc(2 * nodes, sizeof(*c->reached)) : NULL,
-		.failed = calloc(count_directions(t) + 1u, sizeof(*c->failed)),
+		.failed = calloc(gn_direction_count(t) + 1u, sizeof(*c->failed)),
 		.rules.all = gn_alloc(GN_ADDITIVE_FAULTS_MAX, sizeof(*c->rules.all)),
 		.island = calloc(nodes, sizeof(*c->island)),
 		.first = calloc(nodes, sizeof(*c->first)),
