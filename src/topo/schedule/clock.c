@@ -7,35 +7,21 @@
 #include "topo/container.h"
 #include "topo/schedule/schedule.h"
 
-#define OFFSET_MAX (3650 * 86400 * GN_SEC)
+#define OFFSET_MAX ((int64_t)(3650 * GN_DAY))
 
 enum { DRIFT_MIN_PPM = -900000, DRIFT_MAX_PPM = 9000000 }; /* a tenth and ten times the true rate */
 
-static const char *skip_sign(const char *text)
+/* Parse a quantity with an optional sign. @min must not be positive, and @max must not be negative. */
+static bool parse_signed(enum gn_quantity q, const char *text, int64_t min, int64_t max, int64_t *ret)
 {
-	return text + (*text == '+' || *text == '-');
-}
-
-static bool parse_offset(const char *text, int64_t *ret)
-{
+	const bool negative = *text == '-';
 	const char *unit;
-	uint64_t ns;
+	uint64_t size;
 
-	if (gn_unit_parse(GN_QUANTITY_DURATION, skip_sign(text), &ns, &unit) != GN_UNIT_OK || ns > OFFSET_MAX)
+	if (gn_unit_parse(q, text + (negative || *text == '+'), &size, &unit) != GN_UNIT_OK ||
+	    size > (uint64_t)(negative ? -min : max))
 		return false;
-	*ret = *text == '-' ? -(int64_t)ns : (int64_t)ns;
-	return true;
-}
-
-static bool parse_drift(const char *text, int64_t *ret)
-{
-	const char *unit;
-	uint64_t ppm;
-
-	if (gn_unit_parse(GN_QUANTITY_PERCENT, skip_sign(text), &ppm, &unit) != GN_UNIT_OK ||
-	    ppm > (*text == '-' ? -DRIFT_MIN_PPM : DRIFT_MAX_PPM))
-		return false;
-	*ret = *text == '-' ? -(int64_t)ppm : (int64_t)ppm;
+	*ret = negative ? -(int64_t)size : (int64_t)size;
 	return true;
 }
 
@@ -44,7 +30,7 @@ void gn_planning_clock(struct gn_planning *p, const struct gn_raw_node *n, struc
 	const struct gn_field *shift = &n->monotonic_offset;
 	int64_t offset = 0;
 
-	if (shift->at && (!parse_offset(shift->text, &offset) || offset < 0))
+	if (shift->at && !parse_signed(GN_QUANTITY_DURATION, shift->text, 0, OFFSET_MAX, &offset))
 		gn_value_error(
 			p, shift->at,
 			"monotonic_offset must be a time from 0s to 3650d, such as 90m or 49d, not \"%s\"",
@@ -85,7 +71,7 @@ static void read_clock(struct gn_schedule *s, struct gn_clock_fault *ret)
 	const struct gn_field *step = &s->raw->verb[GN_ACTION_CLOCK], *drift = &s->raw->drift;
 
 	ret->sets_drift = drift->at != NULL;
-	if (!parse_offset(step->text, &ret->step))
+	if (!parse_signed(GN_QUANTITY_DURATION, step->text, -OFFSET_MAX, OFFSET_MAX, &ret->step))
 		gn_value_error(s->p, step->at,
 			       "clock must be normal or a step of at most 3650d, such as +5s, -200ms or +2h, "
 			       "not \"%s\"",
@@ -96,7 +82,8 @@ static void read_clock(struct gn_schedule *s, struct gn_clock_fault *ret)
 			"a step of %s has no effect; add the key \"drift\", or write \"clock: normal\" to "
 			"end the clock faults",
 			step->text);
-	if (drift->at && !parse_drift(drift->text, &ret->drift_ppm))
+	if (drift->at &&
+	    !parse_signed(GN_QUANTITY_PERCENT, drift->text, DRIFT_MIN_PPM, DRIFT_MAX_PPM, &ret->drift_ppm))
 		gn_value_error(
 			s->p, drift->at,
 			"drift must be a percentage from -90%% to 900%%, such as 10%% or -0.01%%, not \"%s\"",
