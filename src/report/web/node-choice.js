@@ -28,12 +28,5 @@ export const nodeChoice = (label, run, changed) => {
 
 		input.value = sanitize(run.name(first ? first.node || first.subject : members.length ? members[0].id : 0));
 	});
-	return {
-		element,
-		chosen: () => {
-			const found = node();
-
-			return found ? found.id : 0;
-		},
-	};
+	return { element, chosen: () => node()?.id ?? 0 };
 };

@@ -3,6 +3,7 @@
 
 import { timeAxis } from "./axis.js";
 import { chart } from "./chart.js";
+import { sum } from "./clients.js";
 import { h, put, section, userText } from "./dom.js";
 import { bytes, count, duration, percent, plural } from "./format.js";
 import { simpleTable } from "./simple-table.js";
@@ -54,9 +55,6 @@ export const arrivals = run => {
 	}, "cdf");
 	return element;
 };
-
-/** @param {Row[]} rows @param {string} key */
-const sum = (rows, key) => rows.reduce((total, row) => total + row[key], 0);
 
 /**
  * Draw the received bytes as one bar. The first kind carries the events, and the others are control messages.
