@@ -179,15 +179,13 @@ int gn_planning_nodes(struct gn_planning *p)
 		uint32_t first = p->t.n_nodes;
 
 		add_entry(p, n);
-		struct gn_program *program = NULL;
-		const struct gn_sysctl *sysctls = NULL;
-
-		gn_planning_program(p, n, &program);
+		struct gn_program *program = gn_planning_program(p, n);
 		const struct gn_program *variables = program ? NULL : gn_planning_node_variables(p, n);
 
 		if (program)
 			gn_planning_preparations(p, n, program);
-		gn_planning_sysctls(p, n, &sysctls);
+		const struct gn_sysctl *sysctls = gn_planning_sysctls(p, n);
+
 		gn_planning_published_ports(p, n, first);
 		for (uint32_t v = first; p->nodes && v < p->t.n_nodes; v++) {
 			p->nodes[v].shared = n->shared.number;

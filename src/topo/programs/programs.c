@@ -128,21 +128,19 @@ static void plan_ready(struct gn_planning *p, const struct gn_raw_ready *r, stru
 		return;
 	const int probes = (r->output.at != NULL) + (r->port.at != NULL) + (r->command.at != NULL);
 
+	ret->ready.timeout = r->timeout.number;
 	ret->ready.has_timeout = r->timeout.at != NULL;
 	if (ret->speaks && probes)
 		gn_diag_error(p->diag, r->raw.loc,
 			      "a Maelstrom program is ready once it replies, "
 			      "so \"ready\" accepts only the key \"timeout\"");
-	if (ret->speaks) {
-		ret->ready.timeout = r->timeout.number;
+	if (ret->speaks)
 		return;
-	}
 	if (probes > 1) /* gn_planning_lifecycle() knows whether there may be none */
 		gn_diag_error(p->diag, r->raw.loc, GN_READY_KEYS_MESSAGE);
 	check_pattern(p, &r->output, false);
 	ret->ready.output = r->output.text;
 	ret->ready.port = (uint16_t)r->port.number;
-	ret->ready.timeout = r->timeout.number;
 	gn_planning_command(p, &r->command, &ret->ready.command);
 }
 
@@ -207,11 +205,12 @@ static void check_no_program(struct gn_planning *p, const struct gn_raw_node *n)
 				     keys[i]->key);
 }
 
-static bool has_program(struct gn_planning *p, const struct gn_raw_node *n)
+/* @container is the value that makes the entry @n a container, or NULL. */
+static bool has_program(struct gn_planning *p, const struct gn_raw_node *n, const struct gn_yaml *container)
 {
-	const struct gn_yaml *key = gn_container_key(n) ? gn_container_key(n) : n->command.at;
+	const struct gn_yaml *key = container ? container : n->command.at;
 
-	if (!gn_container_key(n))
+	if (!container)
 		gn_planning_no_container(p, n);
 	if (!key)
 		check_no_program(p, n);
@@ -232,13 +231,13 @@ static void plan_host_program(struct gn_planning *p, const struct gn_raw_node *n
 	gn_planning_command(p, &n->command, &ret->command);
 }
 
-void gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program **ret)
+struct gn_program *gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n)
 {
-	if (!has_program(p, n))
-		return;
-	struct gn_program *program = gn_arena_alloc(&p->arena, sizeof(*program));
+	const struct gn_yaml *container = n->image.at ? n->image.at : n->build.at;
 
-	const struct gn_yaml *container = gn_container_key(n);
+	if (!has_program(p, n, container))
+		return NULL;
+	struct gn_program *program = gn_arena_alloc(&p->arena, sizeof(*program));
 
 	program->directory = gn_planning_directory(p, &n->folder, container ? container : n->command.at);
 	plan_environment(p, &n->environment, program);
@@ -261,7 +260,7 @@ void gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, str
 	else
 		plan_host_program(p, n, program);
 
-	*ret = program;
 	plan_writable(p, &n->writable, program);
 	plan_ready(p, n->ready.items, program);
+	return program;
 }

@@ -7,9 +7,8 @@
 #include "topo/container.h"
 #include "topo/plan/planning.h"
 
-/* Check the key `sysctl:` of the entry @n, and store its list in *@ret. Without the key, *@ret is unchanged.
- */
-void gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n, const struct gn_sysctl **ret);
+/* Check the key `sysctl:` of the entry @n, and return its list. Return NULL without that key. */
+const struct gn_sysctl *gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n);
 
 #define GN_READY_KEYS_MESSAGE "\"ready\" needs exactly one of the keys \"output\", \"port\" and \"command\""
 
@@ -81,14 +80,8 @@ void gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node
 /* Plan the keys `ports_from`, once all nodes are known. */
 int gn_planning_port_entries(struct gn_planning *p);
 
-/* Build the settings of the user program that the node entry @n of a topology file runs, and store them in
- * *@ret. If the entry has no program, *@ret is unchanged. */
-void gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program **ret);
-/* Return the YAML value that makes the node entry @n a container, or NULL. */
-static inline const struct gn_yaml *gn_container_key(const struct gn_raw_node *n)
-{
-	return n->image.at ? n->image.at : n->build.at;
-}
+/* Return the settings of the user program that the node entry @n runs, or NULL if it has none. */
+struct gn_program *gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n);
 
 /* Plan the container of the entry @n as part of @program. */
 void gn_planning_container(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *program);

@@ -77,23 +77,23 @@ static void check(struct gn_planning *p, const struct gn_yaml *y, const struct g
 			      s->name, s->value);
 }
 
-void gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n, const struct gn_sysctl **ret)
+const struct gn_sysctl *gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n)
 {
 	const struct gn_field *items = n->sysctl.items;
 	const struct gn_named_text *texts;
 	uint32_t count;
 
 	if (!n->sysctl.n || n->sysctl.bad)
-		return;
+		return NULL;
 	if (gn_bridges(n->kind.number)) {
 		gn_key_error(p, n->sysctl.at,
 			     "a %s has no namespace of its own; set \"sysctl\" on hosts and routers",
 			     n->kind.text);
-		return;
+		return NULL;
 	}
 	for (uint32_t i = 0; i < n->sysctl.n; i++)
 		if (!gn_scalar_line(items[i].at, "the value of a sysctl", p->diag))
-			return;
+			return NULL;
 	gn_planning_texts(p, &n->sysctl, &texts, &count);
 	struct gn_sysctl *list = gn_arena_alloc(&p->arena, (count + 1) * sizeof(*list));
 
@@ -105,5 +105,5 @@ void gn_planning_sysctls(struct gn_planning *p, const struct gn_raw_node *n, con
 		check(p, items[i].at, list, &s);
 		list[i] = s;
 	}
-	*ret = list;
+	return list;
 }

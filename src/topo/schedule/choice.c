@@ -179,8 +179,8 @@ static const char *finish_in_arena(struct gn_string *s, struct gn_arena *arena)
 	return gn_arena_copy(arena, text, s->n);
 }
 
-static void make_choice(const struct gn_topology *t, const struct gn_chosen *of, uint32_t n,
-			struct gn_arena *arena, const struct gn_choice **ret)
+static const struct gn_choice *make_choice(const struct gn_topology *t, const struct gn_chosen *of,
+					   uint32_t n, struct gn_arena *arena)
 {
 	struct gn_choice *c = gn_arena_alloc(arena, sizeof(*c));
 	struct gn_string labels, names;
@@ -189,7 +189,7 @@ static void make_choice(const struct gn_topology *t, const struct gn_chosen *of,
 	describe_choice(t, c, gn_string_begin(&labels), gn_string_begin(&names));
 	c->label = finish_in_arena(&labels, arena);
 	c->names = finish_in_arena(&names, arena);
-	*ret = c;
+	return c;
 }
 
 int gn_selection_choose(const struct gn_topology *t, const struct gn_selection *s,
@@ -204,7 +204,7 @@ int gn_selection_choose(const struct gn_topology *t, const struct gn_selection *
 	for (uint32_t i = 0; !r && i < s->n; i++)
 		r = choose_for(&c, s->order[i], err);
 	if (!r)
-		make_choice(t, c.chosen, s->n, arena, ret);
+		*ret = make_choice(t, c.chosen, s->n, arena);
 	return r;
 }
 
@@ -235,6 +235,6 @@ int gn_selection_recall(const struct gn_topology *t, const struct gn_selection *
 	for (uint32_t i = 0; !r && i < s->n; i++)
 		r = rest ? recall_one(t, &s->selectors[i], strsep(&rest, ";"), arena, &of[i]) : -EINVAL;
 	if (!r)
-		make_choice(t, of, s->n, arena, ret);
+		*ret = make_choice(t, of, s->n, arena);
 	return r;
 }
