@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the clients of a run and their requests from run.db. */
+/* Reads the clients of a run and their requests from run.db, and marks the periods in which only one kind
+ * of access failed, such as the writes. */
 #include "store/service/requests.h"
 
 #include <string.h>
@@ -62,6 +63,53 @@ static int add_request(struct gn_past_client *c, sqlite3_stmt *q)
 	return 0;
 }
 
+/* Find the end of the consecutive failures of one kind of access that begin with the request @first. Return:
+ * whether the requests around them have not failed. */
+static bool fails_alone(const struct gn_past_client *c, enum gn_access access, size_t first,
+			size_t *ret_after)
+{
+	const struct gn_past_request *all = c->requests;
+	size_t i = first;
+
+	while (i < c->n && gn_has_access(&all[i], access) && gn_has_failed(&all[i]))
+		i++;
+	*ret_after = i;
+	return !(first && gn_has_failed(&all[first - 1])) && !(i < c->n && gn_has_failed(&all[i]));
+}
+
+/*
+ * While one kind of @access keeps failing, the successes of the others do not end the outage. Mark those
+ * between two consecutive failures of that kind, and those after the last two. Two outages of the whole
+ * service are not joined in this way, because the kind may be too rare to have been tried between them.
+ */
+static void mark_partial_outages(struct gn_past_client *c, enum gn_access access)
+{
+	size_t failures = 0, after = 0;
+	bool was_alone = false;
+
+	for (size_t i = 0; i < c->n; i++) {
+		const struct gn_past_request *r = &c->requests[i];
+
+		if (!gn_has_access(r, access) || i < after)
+			continue;
+		if (!gn_has_failed(r)) {
+			failures = 0;
+			continue;
+		}
+		const size_t from = after;
+		const bool is_alone = fails_alone(c, access, i, &after);
+
+		for (size_t k = from; failures && (is_alone || was_alone) && k < i; k++)
+			c->requests[k].failing = access;
+		failures += after - i;
+		c->needs[access] |= is_alone;
+		was_alone = is_alone;
+	}
+	c->needs[access] |= failures > 0;
+	for (size_t k = after; failures > 1 && was_alone && k < c->n; k++)
+		c->requests[k].failing = access;
+}
+
 int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *ret, struct gn_err *err)
 {
 	int r = read_clients(db, name, ret, err);
@@ -87,9 +135,9 @@ int gn_past_clients_read(sqlite3 *db, const char *name, struct gn_past_clients *
 			qsort(c->requests, c->n, sizeof(*c->requests), gn_compare_times);
 		c->needs[GN_READ_ACCESS] |= c->n_reads > c->n / RARE_READS;
 		/* The cas comes first, so that a failure of all writes is named so. */
-		gn_mark_partial_outages(c, GN_CAS_ACCESS);
-		gn_mark_partial_outages(c, GN_READ_ACCESS);
-		gn_mark_partial_outages(c, GN_WRITE_ACCESS);
+		mark_partial_outages(c, GN_CAS_ACCESS);
+		mark_partial_outages(c, GN_READ_ACCESS);
+		mark_partial_outages(c, GN_WRITE_ACCESS);
 	}
 	return r;
 }

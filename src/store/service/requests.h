@@ -112,10 +112,3 @@ enum { GN_P50 = 500000, GN_P99 = 990000 };
 
 /* Compare two int64_t values, or two structs by their first member, which has that type. */
 int gn_compare_times(const void *a, const void *b);
-
-/*
- * While one kind of @access keeps failing, the successes of the others do not end the outage. Mark those
- * between two consecutive failures of that kind, and those after the last two. Two outages of the whole
- * service are not joined in this way, because the kind may be too rare to have been tried between them.
- */
-void gn_mark_partial_outages(struct gn_past_client *c, enum gn_access access);
