@@ -68,7 +68,6 @@ struct gn_eth_address *gn_eth_addresses(struct gn_eth_planner *ep, bool networks
 	const struct gn_interface *end = ep->e->interfaces + ep->e->n_interfaces;
 	size_t n = 0, kept = 0;
 
-	*ret_n = 0;
 	for (const struct gn_interface *i = ep->e->interfaces; i < end; i++)
 		n += i->n_ips;
 	struct gn_eth_address *all = gn_planning_array(ep->p, n, sizeof(*all)), *next = all;

@@ -153,7 +153,7 @@ static void family_of(const char *name, char *ret)
 static void rank_entries(struct placement *s)
 {
 	GN_CLEANUP(gn_names_done) struct gn_names words = { 0 };
-	struct gn_arena scratch = { 0 };
+	GN_CLEANUP(gn_arena_done) struct gn_arena scratch = { 0 };
 
 	for (uint32_t i = 0; i < s->n_entries; i++) {
 		struct entry *e = &s->entries[i];
@@ -166,7 +166,6 @@ static void rank_entries(struct placement *s)
 		e->rank = earlier ? earlier->first : i;
 		family_of(name, e->family);
 	}
-	gn_arena_done(&scratch);
 }
 
 static int compare_entries(const void *pa, const void *pb)

@@ -270,15 +270,13 @@ static int ignore_link(void *ctx GN_UNUSED, const void *decoded GN_UNUSED)
 
 static int plan_tree(struct gn_planning *p, struct gn_yaml_reader *r, const struct gn_load_options *o)
 {
-	struct gn_arena scratch = { 0 };
+	GN_CLEANUP(gn_arena_done) struct gn_arena scratch = { 0 };
 	struct gn_raw_topology *raw = gn_arena_alloc(&scratch, sizeof(*raw));
 	bool file_errors = gn_diag_has_errors(p->diag);
 	char name[GN_NODE_NAME_MAX + 1];
 
-	if (!apply_options(r, p->tree, o)) {
-		gn_arena_done(&scratch);
+	if (!apply_options(r, p->tree, o))
 		return 0;
-	}
 	p->origin = realpath(o->file, NULL);
 	gn_name_of_file(o->file, name);
 	if (!gn_yaml_get(p->tree, "name")) {
@@ -306,27 +304,12 @@ static int plan_tree(struct gn_planning *p, struct gn_yaml_reader *r, const stru
 		gn_make_paths_absolute(p);
 	}
 	free_planning_state(p);
-	gn_arena_done(&scratch);
 	return result;
 }
 
-static struct gn_load_options with_defaults(const struct gn_load_options *given)
+static int load(const struct gn_load_options *o, const char *text, size_t n, const struct gn_limits *limits,
+		struct gn_diagnostics *diag, struct gn_topology **ret)
 {
-	struct gn_load_options o = *given;
-
-	if (!o.find_protocol)
-		o.find_protocol = gn_plugin_find;
-	if (!o.protocol_at)
-		o.protocol_at = gn_protocol_at;
-	if (!o.profile_dir)
-		o.profile_dir = gn_profile_dir;
-	return o;
-}
-
-static int load(const struct gn_load_options *given, const char *text, size_t n,
-		const struct gn_limits *limits, struct gn_diagnostics *diag, struct gn_topology **ret)
-{
-	const struct gn_load_options filled = with_defaults(given), *o = &filled;
 	GN_CLEANUP(plan_free_p) struct gn_planning *p = gn_alloc(1, sizeof(*p));
 	int r = 0;
 
@@ -371,7 +354,12 @@ int gn_topology_load_text(const struct gn_load_options *o, const char *text, siz
 	struct gn_diagnostics diag = { .suggestions_left = 500000,
 				       .sets_from = o->sets_from,
 				       .root = o->root };
-	int r = load(o, text, n, limits, &diag, ret);
+	struct gn_load_options filled = *o;
+
+	filled.find_protocol = o->find_protocol ?: gn_plugin_find;
+	filled.protocol_at = o->protocol_at ?: gn_protocol_at;
+	filled.profile_dir = o->profile_dir ?: gn_profile_dir;
+	int r = load(&filled, text, n, limits, &diag, ret);
 
 	if (!r)
 		r = gn_diag_format(&diag, errors);

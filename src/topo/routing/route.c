@@ -88,17 +88,6 @@ static int emit_route(struct router_search *s, const struct trie_node *n)
 	return add_route(s->p, &route);
 }
 
-/* Return the first of the ranges @low .. @high - 1 that has a rank of at least @rank, or @high. */
-static uint32_t first_range_from(const struct router_search *s, uint32_t low, uint32_t high, uint32_t rank)
-{
-	return GN_BISECT(i, low, high, s->hops.ranges[i].end <= rank);
-}
-
-static uint32_t first_rank_from(const struct router_search *s, uint32_t low, uint32_t high, uint32_t ip)
-{
-	return GN_BISECT(i, low, high, address_at(s, i) < ip);
-}
-
 /* Emit the routes for the trie node @n, except those via @fallback, which the default route covers. */
 static int aggregate(struct router_search *s, struct trie_node n, uint32_t fallback)
 {
@@ -112,8 +101,9 @@ static int aggregate(struct router_search *s, struct trie_node n, uint32_t fallb
 	if (ranges[n.low].first <= n.first && ranges[n.low].end >= n.end)
 		return ranges[n.low].via == fallback && fallback != GN_NONE ? 0 : emit_route(s, &n);
 	const uint32_t middle = n.prefix | UINT32_C(1) << (31 - n.bits);
-	const uint32_t rank = first_rank_from(s, n.first, n.end, middle);
-	const uint32_t range = first_range_from(s, n.low, n.high, rank);
+	/* The upper half begins with this rank and this range. */
+	const uint32_t rank = GN_BISECT(i, n.first, n.end, address_at(s, i) < middle);
+	const uint32_t range = GN_BISECT(i, n.low, n.high, ranges[i].end <= rank);
 	const bool in_both = range < n.high && ranges[range].first < rank;
 	const struct trie_node half[2] = {
 		{ n.prefix, (uint8_t)(n.bits + 1), n.low, range + in_both, n.first, rank },
