@@ -85,9 +85,10 @@ static void write_word(FILE *f, const char *word)
 		write_text(f, word);
 }
 
-static void write_indent(FILE *f, int indent)
+/* Begin a new line with @text. */
+static void write_line(FILE *f, int indent, const char *text)
 {
-	fprintf(f, "\n%*s", indent * 2, "");
+	fprintf(f, "\n%*s%s", indent * 2, "", text);
 }
 
 static void write_choices(FILE *f, const struct gn_key *k)
@@ -130,8 +131,7 @@ static void write_items(const struct json *j, const struct gn_key *k, int indent
 
 	fprintf(f, "\"type\": \"array\", \"items\": {");
 	write_map(j, k->inner, indent + 1);
-	write_indent(f, indent);
-	fprintf(f, "}");
+	write_line(f, indent, "}");
 }
 
 static void write_items_or_map(const struct json *j, const struct gn_key *k, int indent)
@@ -326,11 +326,10 @@ static void write_key(const struct json *j, const struct gn_key *k, int indent)
 
 	write_text(f, k->name);
 	fprintf(f, ": {");
-	write_indent(f, indent + 1);
-	fprintf(f, "\"description\": ");
+	write_line(f, indent + 1, "\"description\": ");
 	write_description(f, k);
 	fprintf(f, ",");
-	write_indent(f, indent + 1);
+	write_line(f, indent + 1, "");
 	write_type(j, k, indent + 1);
 	if (k->value && bare) {
 		fprintf(f, ", \"default\": %s", k->value);
@@ -338,8 +337,7 @@ static void write_key(const struct json *j, const struct gn_key *k, int indent)
 		fprintf(f, ", \"default\": ");
 		write_text(f, k->value);
 	}
-	write_indent(f, indent);
-	fprintf(f, "}");
+	write_line(f, indent, "}");
 }
 
 static void write_required(FILE *f, const struct gn_schema *s, unsigned graph, int indent)
@@ -349,10 +347,10 @@ static void write_required(FILE *f, const struct gn_schema *s, unsigned graph, i
 	for (size_t i = 0; i < s->n; i++) {
 		if (graph ? !(s->keys[i].needed & graph) : !s->keys[i].required)
 			continue;
-		if (!any && !graph)
+		if (!any && !graph) {
 			fprintf(f, ",");
-		if (!any && !graph)
-			write_indent(f, indent);
+			write_line(f, indent, "");
+		}
 		fprintf(f, any ? ", " : "\"required\": [");
 		write_text(f, s->keys[i].name);
 		any = true;
@@ -367,8 +365,7 @@ static void write_models(FILE *f, const struct gn_schema *s, int indent)
 	bool any = false;
 
 	fprintf(f, ",");
-	write_indent(f, indent);
-	fprintf(f, "\"allOf\": [");
+	write_line(f, indent, "\"allOf\": [");
 	for (unsigned g = 0; g < GN_GRAPHS; g++) {
 		unsigned needed = 0;
 
@@ -377,15 +374,14 @@ static void write_models(FILE *f, const struct gn_schema *s, int indent)
 		if (!needed)
 			continue;
 		fprintf(f, any ? "," : "");
-		write_indent(f, indent + 1);
+		write_line(f, indent + 1, "");
 		fprintf(f, "{ \"if\": { \"properties\": { \"graph\": { \"const\": \"%s\" } } }, \"then\": { ",
 			graph->choices[g]);
 		write_required(f, s, needed, 0);
 		fprintf(f, " } }");
 		any = true;
 	}
-	write_indent(f, indent);
-	fprintf(f, "]");
+	write_line(f, indent, "]");
 }
 
 static void write_parameter_type(FILE *f, const struct gn_parameter *k)
@@ -423,7 +419,7 @@ static void write_parameter(const struct json *j, const char *name, int indent)
 	const struct gn_protocol *q;
 	bool any = false;
 
-	write_indent(j->f, indent);
+	write_line(j->f, indent, "");
 	write_text(j->f, name);
 	fprintf(j->f, ": { \"anyOf\": [");
 	for (size_t i = 0; (q = j->protocol_at(i)); i++) {
@@ -433,16 +429,14 @@ static void write_parameter(const struct json *j, const char *name, int indent)
 		if (!k)
 			continue;
 		fprintf(j->f, any ? "," : "");
-		write_indent(j->f, indent + 1);
-		fprintf(j->f, "{ \"description\": ");
+		write_line(j->f, indent + 1, "{ \"description\": ");
 		write_text(j->f, help);
 		fprintf(j->f, ", ");
 		write_parameter_type(j->f, k);
 		fprintf(j->f, " }");
 		any = true;
 	}
-	write_indent(j->f, indent);
-	fprintf(j->f, "] }");
+	write_line(j->f, indent, "] }");
 }
 
 /* Return true if no earlier protocol has a parameter called @name. */
@@ -480,11 +474,10 @@ static void write_parameters(const struct json *j, int indent)
 static void write_gossip_names(const struct json *j, const struct gn_schema *s, int indent)
 {
 	fprintf(j->f, ",");
-	write_indent(j->f, indent);
-	fprintf(j->f, "\"if\": { \"properties\": { \"protocol\": { \"pattern\": \"/\" } }, "
-		      "\"required\": [\"protocol\"] },");
-	write_indent(j->f, indent);
-	fprintf(j->f, "\"else\": { \"propertyNames\": { \"enum\": [");
+	write_line(j->f, indent,
+		   "\"if\": { \"properties\": { \"protocol\": { \"pattern\": \"/\" } }, "
+		   "\"required\": [\"protocol\"] },");
+	write_line(j->f, indent, "\"else\": { \"propertyNames\": { \"enum\": [");
 	for (size_t i = 0; i < s->n; i++) {
 		fprintf(j->f, i ? ", " : "");
 		write_text(j->f, s->keys[i].name);
@@ -497,8 +490,7 @@ static void write_gossip_names(const struct json *j, const struct gn_schema *s, 
 static void write_actions(FILE *f, int indent)
 {
 	fprintf(f, ",");
-	write_indent(f, indent);
-	fprintf(f, "\"oneOf\": [");
+	write_line(f, indent, "\"oneOf\": [");
 	for (size_t i = 0; i < GN_N_VERBS; i++)
 		if (gn_verbs[i].has_key)
 			fprintf(f, "%s{ \"required\": [\"%s\"] }", i ? ", " : "", gn_verbs[i].name);
@@ -511,20 +503,18 @@ static void write_map(const struct json *j, const struct gn_schema *s, int inden
 	const struct json inner = { j->f, s == &gn_action_schema, j->protocol_at };
 	FILE *f = j->f;
 
-	write_indent(f, indent);
+	write_line(f, indent, "");
 	fprintf(f, "\"type\": \"object\",%s",
 		s == &gn_gossip_schema ? "" : " \"additionalProperties\": false,");
-	write_indent(f, indent);
-	fprintf(f, "\"properties\": {");
+	write_line(f, indent, "\"properties\": {");
 	for (size_t i = 0; i < s->n; i++) {
 		fprintf(f, i ? "," : "");
-		write_indent(f, indent + 1);
+		write_line(f, indent + 1, "");
 		write_key(&inner, &s->keys[i], indent + 1);
 	}
 	if (s == &gn_gossip_schema)
 		write_parameters(j, indent + 1);
-	write_indent(f, indent);
-	fprintf(f, "}");
+	write_line(f, indent, "}");
 	write_required(f, s, 0, indent);
 	if (s == &gn_generate_schema)
 		write_models(f, s, indent);

@@ -77,8 +77,6 @@ struct gn_key {
 	const char *default_note; /* description of a default that is not a constant */
 	/* `generate:` keys: masks of the graph models that accept and require the key */
 	unsigned graphs, needed;
-	/* check keys: mask of the claims that accept the key (.needed: that require it) */
-	unsigned verbs;
 	/* `gossip:` keys: mask of the overlays that accept the key; 0: not an overlay key */
 	unsigned overlays;
 	unsigned kinds; /* `lan: ethernet` keys: mask of the node kinds that accept the key; 0: other keys */
