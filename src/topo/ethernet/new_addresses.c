@@ -136,7 +136,7 @@ static void copy_routes(struct gn_planning *p, struct gn_setup *s, const struct 
 	}
 }
 
-int gn_planning_new_addresses(struct gn_planning *p)
+void gn_planning_new_addresses(struct gn_planning *p)
 {
 	const struct gn_raw_action *entries = p->raw->schedule.items;
 
@@ -148,7 +148,7 @@ int gn_planning_new_addresses(struct gn_planning *p)
 		struct gn_new_addresses *list = p->ethernet->new_addresses;
 
 		if (!check(p, y, o.node, &o.ip))
-			return 0;
+			return;
 		if (!list) {
 			list = p->ethernet->new_addresses = gn_planning_array(p, 1, sizeof(*list));
 			list->all = gn_planning_array(p, p->t.n_actions, sizeof(*list->all));
@@ -161,5 +161,4 @@ int gn_planning_new_addresses(struct gn_planning *p)
 	for (uint32_t v = 0; !p->nets && gn_new_addresses_of(&p->t) && v < p->t.n_nodes; v++)
 		if (!gn_bridges(p->t.nodes[v].kind))
 			p->ethernet->setups[v].nameserver = gn_ip_from_u32(GN_EMBEDDED_DNS, 32);
-	return 0;
 }

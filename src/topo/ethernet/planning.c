@@ -114,7 +114,7 @@ static void discard_direct_plan(struct gn_eth_planner *ep)
 	p->t.n_routes = 0;
 }
 
-int gn_planning_ethernet(struct gn_planning *p)
+void gn_planning_ethernet(struct gn_planning *p)
 {
 	static void (*const steps[])(struct gn_eth_planner *) = {
 		find_entries,		gn_eth_net_sites,	  set_up_nodes,
@@ -129,5 +129,4 @@ int gn_planning_ethernet(struct gn_planning *p)
 
 	for (size_t i = 0; ep.e && i < GN_ARRAY_LEN(steps) && !gn_diag_has_errors(p->diag); i++)
 		steps[i](&ep);
-	return 0;
 }

@@ -7,9 +7,9 @@
 #include "topo/plan/planning.h"
 
 /* The planning step, which runs all steps below. */
-int gn_planning_ethernet(struct gn_planning *p);
+void gn_planning_ethernet(struct gn_planning *p);
 /* A later planning step, which needs the names of the nodes; see topo/new_addresses.h. */
-int gn_planning_new_addresses(struct gn_planning *p);
+void gn_planning_new_addresses(struct gn_planning *p);
 
 /* The settings that the topology file gives for one interface. */
 struct gn_eth_settings {

@@ -182,18 +182,18 @@ static void plan_map(struct gn_planning *p, const struct gn_yaml *y, struct gn_c
 		plan(p, &raw, ret);
 }
 
-int gn_planning_capture(struct gn_planning *p)
+void gn_planning_capture(struct gn_planning *p)
 {
 	const struct gn_field *f = &p->raw->capture;
 	struct gn_capture_plan *result;
 
 	if (!f->items && !f->number)
-		return 0;
+		return;
 	if (p->t.ideal) {
 		gn_value_error(
 			p, f->at,
 			"cannot capture packets in a topology without links; add links, or a \"network\" section for a live run");
-		return 0;
+		return;
 	}
 	result = gn_arena_alloc(&p->arena, sizeof(*result));
 	p->t.capture = result;
@@ -201,7 +201,6 @@ int gn_planning_capture(struct gn_planning *p)
 		plan(p, f->items, result);
 	else
 		plan_map(p, NULL, result);
-	return 0;
 }
 
 int gn_topology_plan_capture(const struct gn_topology *t, const char *text, struct gn_owned_capture_plan *ret,

@@ -298,7 +298,7 @@ static void plan_check(struct draft *d)
 		c->title = gn_arena_format(&d->p->arena, "%s: %s", c->subject, c->title);
 }
 
-int gn_planning_checks(struct gn_planning *p)
+void gn_planning_checks(struct gn_planning *p)
 {
 	const struct gn_field *list = &p->raw->checks;
 	const struct gn_raw_check *entries = list->items;
@@ -309,12 +309,11 @@ int gn_planning_checks(struct gn_planning *p)
 		gn_key_error(p, list->at, "the topology has too many checks: found %u, the limit is %d",
 			     list->n, CHECKS_MAX);
 	if (!list->n || gn_diag_has_errors(p->diag))
-		return 0;
+		return;
 	struct gn_check *checks = gn_arena_alloc(&p->arena, list->n * sizeof(*checks));
 
 	for (uint32_t i = 0; i < list->n; i++)
 		plan_check(&(struct draft){ .p = p, .raw = &entries[i], .check = &checks[i] });
 	p->t.checks = checks;
 	p->t.n_checks = list->n;
-	return 0;
 }

@@ -8,7 +8,7 @@
 void gn_planning_usage(struct gn_planning *p);
 
 /* The planning step for `hunt:`. */
-int gn_planning_hunt(struct gn_planning *p);
+void gn_planning_hunt(struct gn_planning *p);
 
-int gn_planning_capture(struct gn_planning *p); /* `capture:` */
-int gn_planning_checks(struct gn_planning *p);	/* `checks:` */
+void gn_planning_capture(struct gn_planning *p); /* `capture:` */
+void gn_planning_checks(struct gn_planning *p);	 /* `checks:` */

@@ -124,7 +124,7 @@ static void read_retest(struct gn_planning *p, struct gn_retest_plan *ret)
 		gn_value_error(p, raw->failed.at, "\"failed\" must be at most \"of\" (%u)", ret->of);
 }
 
-int gn_planning_hunt(struct gn_planning *p)
+void gn_planning_hunt(struct gn_planning *p)
 {
 	static const struct gn_raw_hunt invalid;
 	const struct gn_field *block = &p->raw->hunt;
@@ -157,5 +157,4 @@ int gn_planning_hunt(struct gn_planning *p)
 			       raw->shortest.at->text);
 	read_targets(p, &raw->targets, h);
 	read_retest(p, &h->retest);
-	return 0;
 }

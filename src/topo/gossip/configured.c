@@ -63,7 +63,7 @@ static bool is_relevant(const struct gn_planning *p, uint32_t parameter)
 	       gn_gossip_written(p, q->parameters[parameter].name);
 }
 
-int gn_planning_configured(struct gn_planning *p)
+void gn_planning_configured(struct gn_planning *p)
 {
 	const struct gn_schema *keys = &gn_gossip_schema;
 	const struct gn_protocol *q = p->t.gossip.protocol;
@@ -81,5 +81,4 @@ int gn_planning_configured(struct gn_planning *p)
 		if (is_relevant(p, i))
 			add(p, q->parameters[i].name,
 			    gn_parameter_text(&q->parameters[i], p->t.gossip.parameters[i], buf));
-	return 0;
 }

@@ -5,15 +5,15 @@
 #include "topo/graph.h"
 #include "topo/plan/planning.h"
 
-int gn_planning_members(struct gn_planning *p); /* which nodes gossip */
-int gn_planning_gossip(struct gn_planning *p);	/* the gossip protocol and its parameters */
-int gn_planning_events(struct gn_planning *p);	/* `events:` */
-int gn_planning_streams(struct gn_planning *p);
+int gn_planning_members(struct gn_planning *p);	 /* which nodes gossip */
+int gn_planning_gossip(struct gn_planning *p);	 /* the gossip protocol and its parameters */
+int gn_planning_events(struct gn_planning *p);	 /* `events:` */
+void gn_planning_streams(struct gn_planning *p); /* large events, and the keys that concern streams */
 /* After gn_planning_ethernet(): warn if no stream can reach a member behind its firewall. */
-int gn_planning_outbound_only(struct gn_planning *p); /* large events, and the keys that concern streams */
-int gn_planning_overlay(struct gn_planning *p);	      /* nodes is NULL in an ideal network (t.ideal) */
-int gn_planning_prepare(struct gn_planning *p);	      /* let the protocol validate its configuration */
-int gn_planning_configured(struct gn_planning *p);    /* list the effective `gossip:` settings */
+void gn_planning_outbound_only(struct gn_planning *p);
+int gn_planning_overlay(struct gn_planning *p);	    /* nodes is NULL in an ideal network (t.ideal) */
+int gn_planning_prepare(struct gn_planning *p);	    /* let the protocol validate its configuration */
+void gn_planning_configured(struct gn_planning *p); /* list the effective `gossip:` settings */
 
 /* Choose the node that publishes each event for which the topology file names no node. Only nodes in the
  * largest connected component of the gossip overlay are eligible. */

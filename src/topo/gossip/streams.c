@@ -80,13 +80,13 @@ static void check_flooding(struct gn_planning *p)
 			g->n_members - 1);
 }
 
-int gn_planning_streams(struct gn_planning *p)
+void gn_planning_streams(struct gn_planning *p)
 {
 	const struct gn_raw_gossip *g = p->raw->gossip.items;
 	const struct gn_protocol *q = p->t.gossip.protocol;
 
 	if (!q || q == &gn_programs_protocol) /* the keys have already been rejected */
-		return 0;
+		return;
 	if (gn_stream_use_of(q) == GN_STREAMS_NEVER)
 		check_large_payloads(p);
 	else if (gn_cluster_of(&p->t).streams)
@@ -101,7 +101,6 @@ int gn_planning_streams(struct gn_planning *p)
 			gn_stream_use_of(q) == GN_STREAMS_NEVER
 				? "uses no streams"
 				: "uses streams only if an event is larger than 1k");
-	return 0;
 }
 
 /* Return a member that accepts no connections and has no peer that does, or GN_NONE. */
@@ -125,14 +124,14 @@ static uint32_t find_stranded(const struct gn_topology *t)
 	return GN_NONE;
 }
 
-int gn_planning_outbound_only(struct gn_planning *p)
+void gn_planning_outbound_only(struct gn_planning *p)
 {
 	const struct gn_topology *t = &p->t;
 	const uint32_t m =
 		t->ethernet && t->gossip.protocol && gn_cluster_of(t).streams ? find_stranded(t) : GN_NONE;
 
 	if (m == GN_NONE)
-		return 0;
+		return;
 	const uint32_t node = gn_node_of(t, m);
 	const struct gn_raw_node *entries = p->raw->nodes.items;
 
@@ -142,5 +141,4 @@ int gn_planning_outbound_only(struct gn_planning *p)
 		gn_dials_all_peers(t->gossip.protocol)
 			? " and has no peer that accepts connections; open the port, or give it such a peer"
 			: "; open the port, or use the protocol gossipsub, which also sends over accepted connections");
-	return 0;
 }

@@ -140,7 +140,7 @@ static void change_links(struct gn_planning *p, const struct gn_raw_class *raw)
 				r = change_link(p, &c, l, end);
 }
 
-int gn_planning_class_links(struct gn_planning *p)
+void gn_planning_class_links(struct gn_planning *p)
 {
 	const struct gn_raw_node *nodes = p->raw->nodes.items;
 
@@ -150,5 +150,4 @@ int gn_planning_class_links(struct gn_planning *p)
 		for (uint32_t c = 0; !nodes[i].raw.bad && c < nodes[i].classes.n; c++)
 			change_links(p, &classes[c]);
 	}
-	return 0;
 }

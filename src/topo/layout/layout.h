@@ -7,8 +7,8 @@
 #include "topo/plan/planning.h"
 
 int gn_planning_ports(struct gn_planning *p); /* create a port for each link end */
-int gn_planning_nodes(struct gn_planning *p);
-int gn_planning_sidecars(struct gn_planning *p);
+void gn_planning_nodes(struct gn_planning *p);
+void gn_planning_sidecars(struct gn_planning *p);
 int gn_planning_links(struct gn_planning *p);	/* `links:`, then the links of `generate:` */
 int gn_planning_network(struct gn_planning *p); /* `network:` */
 
@@ -55,7 +55,7 @@ int gn_planning_spread(struct gn_planning *p, const struct gn_raw_link *l, const
 void gn_planning_classes(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first);
 
 /* Apply the classes' shaping keys, once all links exist. */
-int gn_planning_class_links(struct gn_planning *p);
+void gn_planning_class_links(struct gn_planning *p);
 
 /* Report the settings that conflict with `clock: rounds`. */
 void gn_planning_check_rounds(struct gn_planning *p);
@@ -95,10 +95,10 @@ uint32_t gn_planning_find_region(struct gn_planning *p, const char *name, struct
 /* Return the first key `networks` of the topology or its nodes, or NULL. */
 const struct gn_yaml *gn_planning_find_networks(const struct gn_planning *p);
 
-int gn_planning_nets(struct gn_planning *p);	      /* the networks, their routers and their ports */
-int gn_planning_net_addresses(struct gn_planning *p); /* subnets, gateways and the ports' addresses */
-int gn_planning_net_links(struct gn_planning *p);     /* requires the regions of the nodes */
-int gn_planning_naming(struct gn_planning *p);	      /* `hostname`, `aliases` and `hosts` */
+int gn_planning_nets(struct gn_planning *p);	       /* the networks, their routers and their ports */
+void gn_planning_net_addresses(struct gn_planning *p); /* subnets, gateways and the ports' addresses */
+int gn_planning_net_links(struct gn_planning *p);      /* requires the regions of the nodes */
+void gn_planning_naming(struct gn_planning *p);	       /* `hostname`, `aliases` and `hosts` */
 
 /* If the entry @l of `links:` is between hosts and the router of a network or region, keep it for
  * gn_planning_net_links(), which applies it to the hosts' links, and return true. */

@@ -141,12 +141,11 @@ static void read_naming(struct gn_planning *p, const struct gn_raw_node *n, stru
 	g->naming = p->t.ideal ? NULL : naming;
 }
 
-int gn_planning_naming(struct gn_planning *p)
+void gn_planning_naming(struct gn_planning *p)
 {
 	const struct gn_raw_node *n = p->raw->nodes.items;
 
 	for (uint32_t i = 0; i < p->raw->nodes.n; i++, n++)
 		if (n->hostname.at || n->domainname.at || n->aliases.at || n->hosts.at || n->resolv_conf.at)
 			read_naming(p, n, &p->groups[i]);
-	return 0;
 }

@@ -262,21 +262,21 @@ static void number_net(const struct allocator *a, struct gn_net *net)
 	}
 }
 
-int gn_planning_net_addresses(struct gn_planning *p)
+void gn_planning_net_addresses(struct gn_planning *p)
 {
 	GN_CLEANUP(allocator_done) struct allocator a = { .p = p };
 	const struct gn_nets *nets = p->nets;
 	uint32_t next[2] = { 0 };
 
 	if (!nets || gn_diag_has_errors(p->diag))
-		return 0;
+		return;
 	for (uint32_t i = 0; i < nets->n; i++)
 		read_subnets(p, &nets->all[i]);
 	for (uint32_t i = 0; i < nets->n; i++)
 		for (uint32_t v6 = 0; v6 <= nets->all[i].raw->ipv6.number; v6++)
 			choose_subnet(p, &nets->all[i], v6, &next[v6]);
 	if (gn_diag_has_errors(p->diag))
-		return 0;
+		return;
 	for (uint32_t i = 0; i < nets->n; i++)
 		claim_for_net(&a, &nets->all[i]);
 	for (uint32_t k = 0; k < nets->n_ports; k++)
@@ -284,5 +284,4 @@ int gn_planning_net_addresses(struct gn_planning *p)
 	check_claims(&a);
 	for (uint32_t i = 0; i < nets->n && !gn_diag_has_errors(p->diag); i++)
 		number_net(&a, &nets->all[i]);
-	return 0;
 }

@@ -160,7 +160,7 @@ static void add_hidden_switch(struct gn_planning *p)
 	add_nodes(p, &g);
 }
 
-int gn_planning_nodes(struct gn_planning *p)
+void gn_planning_nodes(struct gn_planning *p)
 {
 	const struct gn_raw_node *nodes = p->raw->nodes.items;
 
@@ -203,5 +203,4 @@ int gn_planning_nodes(struct gn_planning *p)
 	check_names(p);
 	if (p->t.hidden_switch)
 		add_hidden_switch(p);
-	return 0;
 }

@@ -56,7 +56,7 @@ static void follow_chains(struct gn_planning *p, const struct gn_raw_node *n, co
 	}
 }
 
-int gn_planning_sidecars(struct gn_planning *p)
+void gn_planning_sidecars(struct gn_planning *p)
 {
 	const struct gn_raw_node *entries = p->raw->nodes.items;
 	/* After an error, the groups may not correspond to the entries. */
@@ -68,5 +68,4 @@ int gn_planning_sidecars(struct gn_planning *p)
 	for (uint32_t i = 0; i < n && !gn_diag_has_errors(p->diag); i++)
 		if (entries[i].sidecar_of.at)
 			follow_chains(p, &entries[i], &p->groups[i]);
-	return 0;
 }

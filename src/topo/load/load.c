@@ -130,52 +130,54 @@ enum {
 	NETWORK_ONLY = 1 << 2, /* in one with links, for gn_load_options.network_only */
 };
 
+/* A step has .try_plan instead of .plan if it can end the planning. */
 static const struct step {
-	int (*run)(struct gn_planning *p);
 	unsigned when;
+	void (*plan)(struct gn_planning *p);
+	int (*try_plan)(struct gn_planning *p);
 } steps[] = {
-	{ gn_planning_nodes, ALWAYS },
-	{ gn_planning_sidecars, ALWAYS },
-	{ gn_planning_nets, ALWAYS },
-	{ gn_planning_net_addresses, ALWAYS },
-	{ gn_planning_links, ALWAYS },
-	{ gn_planning_regions, ALWAYS },
-	{ gn_planning_net_links, ALWAYS },
-	{ gn_planning_region_links, ALWAYS },
-	{ gn_planning_class_links, ALWAYS },
-	{ gn_planning_lan_kind, ALWAYS },
-	{ gn_planning_states, ALWAYS },
-	{ gn_planning_lifecycle, ALWAYS },
-	{ gn_planning_access, ALWAYS },
-	{ gn_planning_network, ALWAYS },
-	{ gn_planning_members, ALWAYS },
-	{ gn_planning_gossip, ALWAYS },
-	{ gn_planning_events, ALWAYS },
-	{ gn_planning_streams, ALWAYS },
-	{ gn_planning_clients, ALWAYS },
-	{ gn_planning_schedule, ALWAYS },
-	{ gn_planning_hunt, ALWAYS },
-	{ gn_planning_port_entries, ALWAYS },
-	{ gn_planning_naming, IDEAL },
-	{ gn_planning_ports, LINKED | NETWORK_ONLY },
-	{ gn_planning_lans, LINKED | NETWORK_ONLY },
-	{ gn_planning_addresses, LINKED | NETWORK_ONLY },
-	{ gn_planning_overlay, LINKED | IDEAL },
-	{ gn_planning_origins, LINKED | IDEAL },
-	{ gn_planning_prepare, LINKED | IDEAL },
-	{ gn_planning_routes, LINKED | NETWORK_ONLY },
-	{ gn_planning_ethernet, LINKED | NETWORK_ONLY },
-	{ gn_planning_naming, LINKED | NETWORK_ONLY },
-	{ gn_planning_new_addresses, LINKED },
-	{ gn_planning_configured, LINKED | IDEAL },
-	{ gn_planning_capture, LINKED | IDEAL | NETWORK_ONLY },
-	{ gn_planning_checks, LINKED | IDEAL },
-	{ gn_planning_pairs, LINKED },
-	{ gn_planning_variables, LINKED },
-	{ gn_planning_power, LINKED },
-	{ gn_planning_outbound_only, LINKED },
-	{ gn_planning_client_addresses, LINKED },
-	{ gn_planning_debuggers, LINKED },
+	{ ALWAYS, .plan = gn_planning_nodes },
+	{ ALWAYS, .plan = gn_planning_sidecars },
+	{ ALWAYS, .try_plan = gn_planning_nets },
+	{ ALWAYS, .plan = gn_planning_net_addresses },
+	{ ALWAYS, .try_plan = gn_planning_links },
+	{ ALWAYS, .try_plan = gn_planning_regions },
+	{ ALWAYS, .try_plan = gn_planning_net_links },
+	{ ALWAYS, .try_plan = gn_planning_region_links },
+	{ ALWAYS, .plan = gn_planning_class_links },
+	{ ALWAYS, .plan = gn_planning_lan_kind },
+	{ ALWAYS, .plan = gn_planning_states },
+	{ ALWAYS, .plan = gn_planning_lifecycle },
+	{ ALWAYS, .plan = gn_planning_access },
+	{ ALWAYS, .try_plan = gn_planning_network },
+	{ ALWAYS, .try_plan = gn_planning_members },
+	{ ALWAYS, .try_plan = gn_planning_gossip },
+	{ ALWAYS, .try_plan = gn_planning_events },
+	{ ALWAYS, .plan = gn_planning_streams },
+	{ ALWAYS, .plan = gn_planning_clients },
+	{ ALWAYS, .try_plan = gn_planning_schedule },
+	{ ALWAYS, .plan = gn_planning_hunt },
+	{ ALWAYS, .plan = gn_planning_port_entries },
+	{ IDEAL, .plan = gn_planning_naming },
+	{ LINKED | NETWORK_ONLY, .try_plan = gn_planning_ports },
+	{ LINKED | NETWORK_ONLY, .plan = gn_planning_lans },
+	{ LINKED | NETWORK_ONLY, .plan = gn_planning_addresses },
+	{ LINKED | IDEAL, .try_plan = gn_planning_overlay },
+	{ LINKED | IDEAL, .try_plan = gn_planning_origins },
+	{ LINKED | IDEAL, .try_plan = gn_planning_prepare },
+	{ LINKED | NETWORK_ONLY, .try_plan = gn_planning_routes },
+	{ LINKED | NETWORK_ONLY, .plan = gn_planning_ethernet },
+	{ LINKED | NETWORK_ONLY, .plan = gn_planning_naming },
+	{ LINKED, .plan = gn_planning_new_addresses },
+	{ LINKED | IDEAL, .plan = gn_planning_configured },
+	{ LINKED | IDEAL | NETWORK_ONLY, .plan = gn_planning_capture },
+	{ LINKED | IDEAL, .plan = gn_planning_checks },
+	{ LINKED, .plan = gn_planning_pairs },
+	{ LINKED, .plan = gn_planning_variables },
+	{ LINKED, .plan = gn_planning_power },
+	{ LINKED, .plan = gn_planning_outbound_only },
+	{ LINKED, .plan = gn_planning_client_addresses },
+	{ LINKED, .plan = gn_planning_debuggers },
 };
 
 static bool applies(const struct gn_planning *p, const struct step *s)
@@ -191,9 +193,14 @@ static int run_steps(struct gn_planning *p)
 
 	plan_top(p);
 	gn_planning_usage(p);
-	for (const struct step *s = steps; !r && s < steps + GN_ARRAY_LEN(steps); s++)
-		if (s->when == ALWAYS || (applies(p, s) && !gn_diag_has_errors(p->diag)))
-			r = s->run(p);
+	for (const struct step *s = steps; !r && s < steps + GN_ARRAY_LEN(steps); s++) {
+		if (s->when != ALWAYS && (!applies(p, s) || gn_diag_has_errors(p->diag)))
+			continue;
+		if (s->plan)
+			s->plan(p);
+		else
+			r = s->try_plan(p);
+	}
 	return r;
 }
 

@@ -4,7 +4,7 @@
  *
  * The planner computes a struct gn_topology from a decoded topology file. Each subject directory of src/topo
  * declares its steps, and the table in load/load.c defines their order. A step adds input errors to
- * @p->diag and returns 0, -ENOMEM, or -E2BIG if a size limit is exceeded.
+ * @p->diag. One that can end the planning returns 0, -ENOMEM, or -E2BIG if a size limit is exceeded.
  */
 #pragma once
 

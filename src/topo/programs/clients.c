@@ -801,18 +801,18 @@ static void share_connections(struct gn_client_plan *all, uint32_t n, enum gn_tr
 	}
 }
 
-int gn_planning_clients(struct gn_planning *p)
+void gn_planning_clients(struct gn_planning *p)
 {
 	const struct gn_field *list = &p->raw->clients;
 	const struct gn_raw_client *entries = list->items;
 
 	if (!list->n || list->bad || p->nodes_missing)
-		return 0;
+		return;
 	if (p->t.ideal || list->n > GN_CLIENT_INSTANCES_MAX) {
 		gn_key_error(p, list->at,
 			     p->t.ideal ? "clients require a topology with links or a \"network\" section"
 					: "too many clients; the limit is 4096");
-		return 0;
+		return;
 	}
 	struct gn_client_plan *all = gn_arena_alloc(&p->arena, list->n * sizeof(*all));
 	const size_t before = gn_diag_count(p->diag);
@@ -824,11 +824,10 @@ int gn_planning_clients(struct gn_planning *p)
 	for (enum gn_transport_kind kind = 0; kind < GN_TRANSPORT_KINDS; kind++)
 		share_connections(all, p->t.n_clients, kind);
 	if (p->t.n_clients < list->n || gn_diag_count(p->diag) > before)
-		return 0;
+		return;
 	for (uint32_t i = 0; i < list->n; i++)
 		if (all[i].workload.model && all[i].workload.history_id == i)
 			plan_history(&(struct clients){ p, entries, all, list->n }, i);
-	return 0;
 }
 
 /* Set the server of @x if its host is a further name of the same single node in all nodes of the client. */
@@ -857,7 +856,7 @@ static void identify_server(struct gn_planning *p, const struct gn_raw_client *r
 }
 
 /* A request to 0.0.0.0 would reach the client's own node. */
-int gn_planning_client_addresses(struct gn_planning *p)
+void gn_planning_client_addresses(struct gn_planning *p)
 {
 	const struct gn_raw_client *entries = p->raw->clients.items;
 
@@ -886,5 +885,4 @@ int gn_planning_client_addresses(struct gn_planning *p)
 			break;
 		}
 	}
-	return 0;
 }

@@ -220,10 +220,10 @@ static void plan_entries(struct gn_planning *p, struct entry *all)
 	}
 }
 
-int gn_planning_lifecycle(struct gn_planning *p)
+void gn_planning_lifecycle(struct gn_planning *p)
 {
 	if (!p->nodes || !p->raw->nodes.items || !p->t.n_groups)
-		return 0;
+		return;
 	GN_CLEANUP(gn_free_p) struct entry *all = gn_alloc(p->t.n_groups, sizeof(*all));
 	plan_entries(p, all);
 
@@ -236,5 +236,4 @@ int gn_planning_lifecycle(struct gn_planning *p)
 		if (all[g].program)
 			check_ready(p, &all[g]);
 	}
-	return 0;
 }

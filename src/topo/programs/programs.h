@@ -13,7 +13,7 @@ const struct gn_sysctl *gn_planning_sysctls(struct gn_planning *p, const struct 
 #define GN_READY_KEYS_MESSAGE "\"ready\" needs exactly one of the keys \"output\", \"port\" and \"command\""
 
 /* The planning step for these keys. It follows the states, and precedes all uses of start times. */
-int gn_planning_lifecycle(struct gn_planning *p);
+void gn_planning_lifecycle(struct gn_planning *p);
 
 /**
  * gn_planning_exchange() - validate the keys of an exchange and build its plan. The nodes must exist.
@@ -52,11 +52,11 @@ int gn_planning_pattern(struct gn_planning *p, const char *text, const char *key
 const char *gn_planning_reply_pattern(struct gn_planning *p, const struct gn_field *written);
 
 /* Plan `clients:`, before the schedule. */
-int gn_planning_clients(struct gn_planning *p);
+void gn_planning_clients(struct gn_planning *p);
 
 /* Once the nodes have addresses and names, find the servers that aliases denote, and check that each
- * $TARGET_IP is known. Return: 0. */
-int gn_planning_client_addresses(struct gn_planning *p);
+ * $TARGET_IP is known. */
+void gn_planning_client_addresses(struct gn_planning *p);
 
 /* Warn about $NAME and the like in the values of the variables of @program, which were @written so. */
 void gn_planning_warn_of_values(struct gn_planning *p, const struct gn_field *written,
@@ -66,10 +66,10 @@ void gn_planning_warn_of_values(struct gn_planning *p, const struct gn_field *wr
 void gn_planning_warn_of_braces(struct gn_planning *p, const struct gn_yaml *y);
 
 /* The planning step that computes the group variables. It needs the nodes' addresses. */
-int gn_planning_variables(struct gn_planning *p);
+void gn_planning_variables(struct gn_planning *p);
 
 /* The planning step for the key `state:` of all node entries. It follows the choice of the LAN's kind. */
-int gn_planning_states(struct gn_planning *p);
+void gn_planning_states(struct gn_planning *p);
 
 /* Return whether @node has a state that may take the @value. */
 bool gn_reports_states(const struct gn_topology *t, uint32_t node, const char *value);
@@ -78,7 +78,7 @@ bool gn_reports_states(const struct gn_topology *t, uint32_t node, const char *v
 void gn_planning_published_ports(struct gn_planning *p, const struct gn_raw_node *n, uint32_t first);
 
 /* Plan the keys `ports_from`, once all nodes are known. */
-int gn_planning_port_entries(struct gn_planning *p);
+void gn_planning_port_entries(struct gn_planning *p);
 
 /* Return the settings of the user program that the node entry @n runs, or NULL if it has none. */
 struct gn_program *gn_planning_program(struct gn_planning *p, const struct gn_raw_node *n);

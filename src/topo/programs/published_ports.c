@@ -223,15 +223,14 @@ static void plan_entry_node(struct gn_planning *p, const struct gn_field *writte
 			     "the key \"ports_from\" has no effect without the key \"ports\"");
 }
 
-int gn_planning_port_entries(struct gn_planning *p)
+void gn_planning_port_entries(struct gn_planning *p)
 {
 	const struct gn_raw_node *entries = p->raw->nodes.items;
 
 	/* After an error, the groups may not correspond to the entries. */
 	if (gn_diag_has_errors(p->diag))
-		return 0;
+		return;
 	plan_entry_node(p, &p->raw->ports_from, 0, p->t.n_nodes);
 	for (uint32_t i = 0; i < p->raw->nodes.n; i++)
 		plan_entry_node(p, &entries[i].ports_from, p->groups[i].first, p->groups[i].count);
-	return 0;
 }

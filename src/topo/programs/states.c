@@ -152,7 +152,7 @@ static void plan_entry(struct gn_planning *p, const struct gn_raw_node *n, struc
 	}
 }
 
-int gn_planning_states(struct gn_planning *p)
+void gn_planning_states(struct gn_planning *p)
 {
 	const struct gn_raw_node *entries = p->raw->nodes.items;
 
@@ -165,7 +165,6 @@ int gn_planning_states(struct gn_planning *p)
 		if (p->nodes[name.first].program)
 			plan_entry(p, n, (struct gn_program *)p->nodes[name.first].program);
 	}
-	return 0;
 }
 
 bool gn_reports_states(const struct gn_topology *t, uint32_t node, const char *value)

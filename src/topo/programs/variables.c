@@ -151,7 +151,7 @@ static void plan_lists(struct gn_planning *p, struct gn_group *g)
 	g->ips = join(p, &all, 1, "$IP", " ");
 }
 
-int gn_planning_variables(struct gn_planning *p)
+void gn_planning_variables(struct gn_planning *p)
 {
 	const struct gn_raw_node *entries = p->raw->nodes.items;
 
@@ -166,5 +166,4 @@ int gn_planning_variables(struct gn_planning *p)
 			if (warn_of_missing_list(p, c->nodes[k], c->command_text))
 				break;
 	}
-	return 0;
 }

@@ -126,13 +126,13 @@ static void set_prefix_bits(struct gn_planning *p)
 	}
 }
 
-int gn_planning_addresses(struct gn_planning *p)
+void gn_planning_addresses(struct gn_planning *p)
 {
 	struct allocation a = { .p = p };
 	uint32_t size;
 
 	if (!gn_planning_one_ip_per_node(p))
-		return 0;
+		return;
 	p->by_address = gn_alloc(p->t.n_nodes, sizeof(*p->by_address));
 	for (uint32_t i = 0; i < p->t.n_lans && !a.exhausted; i++)
 		address_lan(&a, i);
@@ -154,5 +154,4 @@ int gn_planning_addresses(struct gn_planning *p)
 			      "out of addresses: 10.0.0.0/8 cannot hold all subnets of the topology");
 	else
 		set_prefix_bits(p);
-	return 0;
 }

@@ -160,7 +160,7 @@ static void list_members(struct gn_planning *p)
 	}
 }
 
-int gn_planning_lans(struct gn_planning *p)
+void gn_planning_lans(struct gn_planning *p)
 {
 	size_t n = p->t.n_nodes + 1u;
 	GN_CLEANUP(gn_free_p) uint32_t *queue = gn_alloc(n, sizeof(*queue));
@@ -173,5 +173,4 @@ int gn_planning_lans(struct gn_planning *p)
 
 	check_one_port_each(p, last_member);
 	list_members(p);
-	return 0;
 }

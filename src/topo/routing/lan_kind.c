@@ -102,7 +102,7 @@ static void begin_ethernet(struct gn_planning *p)
 	e->own_addresses |= p->explicit_addressing || e->routing != GN_ROUTING_STATIC;
 }
 
-int gn_planning_lan_kind(struct gn_planning *p)
+void gn_planning_lan_kind(struct gn_planning *p)
 {
 	const struct gn_field *lan = &p->raw->lan;
 	const struct use need = find_requirement(p);
@@ -114,7 +114,7 @@ int gn_planning_lan_kind(struct gn_planning *p)
 		p->t.lan_reason = "the file has no links, so one switch connects all hosts";
 	if (lan->number == GN_LAN_ETHERNET || lan->bad) {
 		begin_ethernet(p);
-		return 0;
+		return;
 	}
 	if (need.what && lan->at)
 		gn_diag_error(p->diag, need.place,
@@ -123,10 +123,9 @@ int gn_planning_lan_kind(struct gn_planning *p)
 	else if (need.what && gn_is_pairwise(&p->t))
 		gn_diag_error(p->diag, need.place, "%s requires a topology with links", need.what);
 	if (!used || lan->at || gn_is_pairwise(&p->t))
-		return 0;
+		return;
 	p->t.lan_reason = gn_arena_format(&p->arena, "the file uses %s", used);
 	begin_ethernet(p);
 
 	p->ethernet->only_drops = !live;
-	return 0;
 }

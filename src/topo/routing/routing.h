@@ -4,8 +4,8 @@
 
 #include "topo/plan/planning.h"
 
-int gn_planning_lan_kind(struct gn_planning *p); /* `lan:` */
-int gn_planning_access(struct gn_planning *p);	 /* `shared:` on switches; skipped after an error */
-int gn_planning_lans(struct gn_planning *p);	 /* LANs and their spanning trees */
-int gn_planning_addresses(struct gn_planning *p);
+void gn_planning_lan_kind(struct gn_planning *p); /* `lan:` */
+void gn_planning_access(struct gn_planning *p);	  /* `shared:` on switches; skipped after an error */
+void gn_planning_lans(struct gn_planning *p);	  /* LANs and their spanning trees */
+void gn_planning_addresses(struct gn_planning *p);
 int gn_planning_routes(struct gn_planning *p);

@@ -78,7 +78,7 @@ static void check_entry(struct gn_planning *p, const struct gn_raw_node *n, cons
 	}
 }
 
-int gn_planning_access(struct gn_planning *p)
+void gn_planning_access(struct gn_planning *p)
 {
 	const struct gn_raw_node *nodes = p->raw->nodes.items;
 	bool any = false;
@@ -87,7 +87,7 @@ int gn_planning_access(struct gn_planning *p)
 		any |= p->nodes[v].shared;
 	/* Skip the check after an error: missing links would cause follow-up errors. */
 	if (!any || gn_diag_has_errors(p->diag))
-		return 0;
+		return;
 	GN_CLEANUP(gn_free_p) struct access *firsts = gn_alloc(p->t.n_nodes, sizeof(*firsts));
 
 	for (uint32_t l = 0; l < p->t.n_links; l++) {
@@ -97,11 +97,10 @@ int gn_planning_access(struct gn_planning *p)
 			if (!p->nodes[link->node[end]].shared || gn_bridges(p->nodes[link->node[!end]].kind))
 				continue;
 			if (!is_shareable(p, l, end))
-				return 0;
+				return;
 			check_member(p, &firsts[link->node[end]], l, end);
 		}
 	}
 	for (uint32_t i = 0; i < p->raw->nodes.n; i++)
 		check_entry(p, &nodes[i], firsts);
-	return 0;
 }

@@ -51,7 +51,7 @@ static bool names_debugger(gn_strv words)
 	return false;
 }
 
-int gn_planning_debuggers(struct gn_planning *p)
+void gn_planning_debuggers(struct gn_planning *p)
 {
 	for (uint32_t v = 0; p->nodes && v < p->t.n_nodes; v++)
 		if (p->nodes[v].prepared & GN_PREPARED_CLOCK && names_debugger(p->nodes[v].program->command))
@@ -63,7 +63,6 @@ int gn_planning_debuggers(struct gn_planning *p)
 			if (p->nodes[c->nodes[i]].prepared & GN_PREPARED_CLOCK && names_debugger(c->argv))
 				p->nodes[c->nodes[i]].prepared |= GN_PREPARED_PRELOAD;
 	}
-	return 0;
 }
 
 static void read_clock(struct gn_schedule *s, struct gn_clock_fault *ret)

@@ -56,14 +56,13 @@ static bool check_pair(struct gn_planning *p, const struct gn_pair_rule *rule,
 	return !problem;
 }
 
-int gn_planning_pairs(struct gn_planning *p)
+void gn_planning_pairs(struct gn_planning *p)
 {
 	const struct gn_raw_action *entries = p->raw->schedule.items;
 
 	for (const struct gn_action *a = p->t.actions; a < p->t.actions + p->t.n_actions; a++)
 		if (a->rule && !check_pair(p, a->rule, &entries[a->entry - 1]))
 			break;
-	return 0;
 }
 
 /* ---- link selection ---- */

@@ -278,14 +278,13 @@ static bool check_stateless(struct gn_planning *p, const struct gn_action *a, st
 	return true;
 }
 
-int gn_planning_power(struct gn_planning *p)
+void gn_planning_power(struct gn_planning *p)
 {
 	const struct gn_raw_action *entries = p->raw->schedule.items;
 
 	for (const struct gn_action *a = p->t.actions; a < p->t.actions + p->t.n_actions; a++)
 		if (a->entry && !check_stateless(p, a, entries[a->entry - 1].shape.raw.loc))
 			break;
-	return 0;
 }
 
 /* The host of a sidecar needs no program. If @a has sidecars, return it with only the targets that have one.

@@ -119,10 +119,10 @@ void gn_schedule_set_crash_options(const struct gn_schedule *s, struct gn_action
 /* Report a `wipe` or `expect` that does not suit the entry, whose actions begin at @s->drafts[@first]. */
 void gn_schedule_check_crash_options(struct gn_schedule *s, size_t first);
 /* A planning step after gn_planning_ethernet(): refuse to power off nodes whose services would survive it. */
-int gn_planning_power(struct gn_planning *p);
+void gn_planning_power(struct gn_planning *p);
 /* A planning step: select the preloaded library of clock faults for the nodes that run a debugger, because a
  * process can have only one tracer. */
-int gn_planning_debuggers(struct gn_planning *p);
+void gn_planning_debuggers(struct gn_planning *p);
 
 /* Check that the links that the value @f of a schedule entry names exist in the topology, and report an
  * error otherwise. No action is added. */
@@ -198,7 +198,7 @@ const char *gn_schedule_text(struct gn_schedule *s, const struct gn_yaml *y);
 /* ---- the planning steps; see plan/planning.h ---- */
 
 int gn_planning_schedule(struct gn_planning *p); /* `schedule:` */
-int gn_planning_pairs(struct gn_planning *p);	 /* the addresses of the hosts in a `set` without a link */
+void gn_planning_pairs(struct gn_planning *p);	 /* the addresses of the hosts in a `set` without a link */
 
 /* Plan the keys of the node entry @n that concern faults. The first function calls the others. */
 void gn_planning_preparations(struct gn_planning *p, const struct gn_raw_node *n, struct gn_program *ret);
