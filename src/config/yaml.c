@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#include "util/util.h"
-
 struct gn_yaml *gn_yaml_new(struct gn_arena *arena, enum gn_yaml_kind kind, const char *key,
 			    struct gn_location at)
 {

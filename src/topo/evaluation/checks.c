@@ -5,7 +5,6 @@
 
 #include "config/check_keys.h"
 #include "topo/check.h"
-#include "topo/client.h"
 #include "topo/evaluation/evaluation.h"
 
 enum { CHECKS_MAX = 1000 };

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Determines the nodes that an entry's selectors stand for, from the state of a run or from its record. */
 #include <string.h>
-#include "topo/names.h"
 #include "topo/schedule/selectors.h"
 #include "util/rand.h"
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "topo/clock.h"
-#include "topo/container.h"
 #include "topo/schedule/schedule.h"
 
 #define OFFSET_MAX ((int64_t)(3650 * GN_DAY))

@@ -3,7 +3,6 @@
  * key `faults` or a schedule entry requests that preparation. */
 #include <string.h>
 
-#include "topo/container.h"
 #include "topo/disk.h"
 #include "topo/schedule/schedule.h"
 
