@@ -211,8 +211,7 @@ extern const struct gn_command_row gn_commands[];
 int gn_fail_other_file(const char *path, enum gn_file_kind expected, struct gn_err *err);
 
 /* Parse the options of command @c. Return: 0, with the index of the first argument in @ret_first;
- * 1 if
- * --help was given; -EINVAL with a message in @err. */
+ * 1 if --help was given; -EINVAL with a message in @err. */
 int gn_options_parse(const struct gn_command_row *c, int argc, char **argv, struct gn_options *o,
 		     int *ret_first, struct gn_err *err);
 

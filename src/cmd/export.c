@@ -19,7 +19,6 @@ static int open_result(const char *dir, bool study, sqlite3 **ret, struct gn_err
 		     : gn_run_open(path, ret, err);
 }
 
-/* Export each table as a file in the directory @dir. */
 static int export_tables(sqlite3 *db, const struct gn_options *o, char *dir, struct gn_err *err)
 {
 	size_t n = 0;

@@ -9,8 +9,7 @@
 #include "report/junit.h"
 #include "topo/check.h"
 
-/* The score of a run: the outcome and points of each check (an assertion such as "h1 reaches h2"), and the
- * totals. Start with a zeroed struct and release it with gn_grades_done(), even after a failure. */
+/* Start with a zeroed struct and release it with gn_grades_done(), even after a failure. */
 struct gn_grades {
 	struct gn_grade_line *lines;
 	size_t n, cap, passed, unjudged;
@@ -26,7 +25,6 @@ int gn_grades_read_directory(const char *directory, struct gn_grades *ret, struc
 void gn_grades_fail_all(const struct gn_topology *t, const char *reason, struct gn_grades *ret);
 void gn_grades_done(struct gn_grades *g);
 
-/* Buffer size for gn_grades_total(). */
 enum { GN_GRADES_TEXT = 160 };
 /* Format the total score of a graded run in @buf, such as "7 of 10 points, 4 of 6 checks passed". */
 const char *gn_grades_total(const struct gn_grades *g, char buf[GN_GRADES_TEXT]);

@@ -19,7 +19,6 @@ extern const char gn_html_template[];
 
 static const char title_mark[] = "@TITLE@", data_mark[] = "@DATA@";
 
-/* Write @text with HTML escaping. */
 static void put_escaped(FILE *f, const char *text)
 {
 	for (; *text; text++) {

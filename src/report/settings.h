@@ -29,8 +29,7 @@ struct gn_settings {
 	size_t n, cap;
 };
 
-/* Add the settings (protocol, period, number of nodes and so on) of the run whose database is @db to @s,
- * which collects the distinct values over several runs. Return: 0 or -Exxx. */
+/* Add the settings of one more run to the set @s. Return: 0 or -Exxx. */
 int gn_settings_add(struct gn_settings *s, sqlite3 *db, struct gn_err *err);
 void gn_settings_done(struct gn_settings *s);
 

@@ -43,14 +43,6 @@ int gn_compared_curves_load(const struct gn_comparison_side sides[2], struct gn_
 			    struct gn_err *err);
 void gn_compared_curves_done(struct gn_compared_curves *c);
 
-/**
- * gn_plot_comparison() - plot the percentage of nodes that have received an event against time, with one
- * curve for each of the two sets of runs in @sides.
- * @out: a file name ending in .svg, .png or .pdf, or "-" for the terminal.
- *
- * Each curve is the median over all events in its set of runs, with a 5-95 % band if there are several
- * events.
- *
- * Return: 0, -ENODATA if no event spread in one of the runs, or another -Exxx.
- */
+/* Load those two curves and plot their medians, with a 5-95 % band if there are several events. @out is a
+ * path for gn_plot_begin(). Return: as gn_compared_curves_load(). */
 int gn_plot_comparison(const struct gn_comparison_side sides[2], const char *out, struct gn_err *err);

@@ -19,12 +19,8 @@ struct gn_detection_curves {
 	struct gn_curves doubted, gone;
 };
 
-/*
- * For each absence (such as a killed node) of the run in @db, compute the fraction of the other nodes that
- * had detected it over time. @ret must be zeroed; release it with gn_detection_curves_done(), even after a
- * failure. Return: 0, -ENODATA if the run has no absences or no failure detection records, or another
- * -Exxx.
- */
+/* The caller zeroes @ret and releases it, even after a failure. Return: 0, -ENODATA if the run has no
+ * absences or no failure detection records, or another -Exxx. */
 int gn_detection_curves_load(sqlite3 *db, struct gn_detection_curves *ret, struct gn_err *err);
 void gn_detection_curves_done(struct gn_detection_curves *c);
 

@@ -23,7 +23,6 @@ struct gn_plot_script {
 	const char *path;		     /* output file; borrowed */
 };
 
-/* The number of colors in gn_plot_palette. */
 enum { GN_PLOT_COLORS = 8 };
 /*
  * The colors for plot curves, as gnuplot RGB strings: the colorblind-safe Okabe-Ito palette without its
@@ -44,7 +43,7 @@ extern const char gn_plot_dashes[]; /* the gnuplot dashtype for dashed lines */
 int gn_plot_begin(struct gn_plot_script *ret, const char *path, unsigned width, unsigned height,
 		  struct gn_err *err);
 
-/* Run gnuplot on the plot's script. The plot is saved or displayed only if gnuplot succeeds. */
+/* Run gnuplot on the plot's script. The plot is saved, atomically, or displayed only if gnuplot succeeds. */
 int gn_plot_end(struct gn_plot_script *f, struct gn_err *err);
 void gn_plot_done(struct gn_plot_script *f);
 
@@ -68,30 +67,23 @@ void gn_plot_titles(const struct gn_plot_script *f, sqlite3 *db, int64_t members
 /* Apply the common style for axes, ticks, grid and legend. Text output to the terminal has none. */
 void gn_plot_style(const struct gn_plot_script *f);
 
-/* ---- the plots of a run ---- */
+/* ---- the plots of a run; @db is the path of its database, and @out a path for gn_plot_begin() ---- */
 
-/**
- * gn_plot_coverage() - plot the number of nodes that have received each gossip event against time.
- * @db: the path of the run's database.
- * @out: a file name ending in .svg, .png or .pdf, or "-" for the terminal. The file is written atomically.
- *
- * Up to 8 events have one curve each. With more events, the plot shows their median and a 5-95 % band.
- */
+/* Plot the number of nodes that have received each gossip event against time. Up to 8 events have one curve
+ * each. With more events, the plot shows their median and a 5-95 % band. */
 int gn_plot_coverage(const char *db, const char *out, struct gn_err *err);
 
 /* Plot the cumulative distribution of the arrival latency over all events, for all nodes and for each class
- * of nodes. @db and @out are as for gn_plot_coverage(). */
+ * of nodes. */
 int gn_plot_cdf(const char *db, const char *out, struct gn_err *err);
 
 /* Return whether that distribution is the default plot of a run, which it is if the run used streams. */
 bool gn_plot_prefers_cdf(const char *db);
 
-/* Plot how quickly the cluster members detected each absence (such as a killed node) in the run whose
- * database file is @db. @out is a file name ending in .svg, .png or .pdf, or "-" for the terminal. */
+/* Plot how quickly the members detected each absence, such as a killed node. */
 int gn_plot_members(const char *db, const char *out, struct gn_err *err);
 
-/* Plot the faults, requests, states and resources of a run on one time axis. @db and @out are as for
- * gn_plot_coverage(). */
+/* Plot the faults, requests, states and resources of a run on one time axis. */
 int gn_plot_timeline(const char *db, const char *out, struct gn_err *err);
 
 /* Return whether the timeline is the default plot of a run: it has no events, and either has clients or

@@ -42,7 +42,6 @@ struct gn_packet {
  */
 bool gn_capture_accept(struct gn_capture *c, const uint8_t *frame, uint32_t size, uint32_t kept);
 
-/* Check whether the capture has reached its packet limit. */
 bool gn_capture_is_full(const struct gn_capture *c);
 
 /* A row of the table `packet` in run.db. */

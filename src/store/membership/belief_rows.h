@@ -6,9 +6,8 @@
 #include "store/membership/beliefs.h"
 #include "store/store.h"
 
-/* Return the name under which a believed member state is stored in run.db. */
+/* Return the name of a believed state, or of the reason for its change, in the table `belief`. */
 const char *gn_state_name(enum gn_state state);
-/* Return the name under which the reason for a changed belief is stored in run.db. */
 const char *gn_reason_name(enum gn_reason why);
 /* Return the name of a member's true state in the table `presence`; @now must not be GN_PARTITIONED. */
 const char *gn_presence_name(enum gn_member_status now);

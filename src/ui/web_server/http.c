@@ -121,7 +121,6 @@ static int open_listener(const char *where, struct gn_listener *ret, struct gn_e
 	return 0;
 }
 
-/* Generate the random access tokens of a server that listens on @listener. Return: 0 or -Exxx. */
 static int generate_tokens(struct gn_web_access *a, const struct gn_listener *listener, struct gn_err *err)
 {
 	uint8_t random[GN_TOKEN_DIGITS];
