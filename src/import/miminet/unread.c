@@ -3,7 +3,6 @@
  * have no effect where they are, such as a VLAN on a hub. */
 #include <string.h>
 
-#include "import/map/map.h"
 #include "import/miminet/internal.h"
 
 enum { PATHS_MAX = 16, PATH_BYTES = 100 };
