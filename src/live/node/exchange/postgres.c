@@ -15,6 +15,7 @@
 #include <netinet/tcp.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/queue.h>
 
 #include "live/node/exchange/lookup.h"
 #include "live/node/exchange/transport.h"
@@ -55,7 +56,7 @@ enum state { RESOLVING, CONNECTING, AUTHENTICATING, IDLE, BUSY, ABANDONED, STATE
 struct connection {
 	struct gn_descriptor d; /* the lookup while RESOLVING, and then libpq's socket */
 	struct server *server;
-	struct connection *next;
+	LIST_ENTRY(connection) link;
 	PGconn *pg;
 	enum state state;
 	gn_time opened;		       /* or when libpq turned to its current address */
@@ -72,9 +73,9 @@ struct server {
 	struct server *next;
 	struct pool *pool;
 	struct gn_host_addresses fixed; /* none if each new connection needs a DNS lookup */
-	struct connection *connections;
+	LIST_HEAD(, connection) connections;
 	uint32_t count[STATES];
-	struct sql_exchange *waiting; /* for a connection, the latest first */
+	LIST_HEAD(, sql_exchange) waiting; /* for a connection, the latest first */
 	uint32_t n_waiting;
 	/* The addresses at which an attempt has expired, the latest last. New connections leave them out,
 	 * unless the others have failed. */
@@ -99,7 +100,7 @@ struct pool {
 struct sql_exchange {
 	struct gn_transfer e;
 	struct server *server;
-	struct sql_exchange *next, **link; /* while it waits */
+	LIST_ENTRY(sql_exchange) link; /* while it waits, which it does unless it has @c */
 	struct connection *c;
 	char *parameters[GN_SQL_PARAMETERS_MAX];
 	int n_parameters;
@@ -128,7 +129,7 @@ static void set_state(struct connection *c, enum state state)
 /* The pool changes only from the event loop, so that no callback runs within another. */
 static void schedule_dispatch(struct server *server)
 {
-	if (server->waiting && !server->dispatch.serial)
+	if (server->n_waiting && !server->dispatch.serial)
 		gn_timer_set(server->pool->loop, &server->dispatch, 0);
 }
 
@@ -154,11 +155,7 @@ static void probe(const struct connection *c, bool on)
 
 static void close_connection(struct connection *c)
 {
-	struct connection **link = &c->server->connections;
-
-	while (*link != c)
-		link = &(*link)->next;
-	*link = c->next;
+	LIST_REMOVE(c, link);
 	c->server->count[c->state]--;
 	c->server->pool->s->connecting -= c->state < IDLE;
 	schedule_dispatch(c->server);
@@ -173,8 +170,9 @@ static void close_connection(struct connection *c)
 /* Close the connections in @state that were opened before @time. */
 static void close_all(struct server *server, enum state state, gn_time time)
 {
-	for (struct connection *c = server->connections, *next; c && server->count[state]; c = next) {
-		next = c->next;
+	for (struct connection *c = LIST_FIRST(&server->connections), *next; c && server->count[state];
+	     c = next) {
+		next = LIST_NEXT(c, link);
 		if (c->state == state && c->opened < time)
 			close_connection(c);
 	}
@@ -188,23 +186,14 @@ static uint32_t count_accepted(const struct server *s)
 
 static void join_queue(struct sql_exchange *q)
 {
-	struct server *s = q->server;
-
-	q->link = &s->waiting;
-	q->next = s->waiting;
-	if (q->next)
-		q->next->link = &q->next;
-	s->waiting = q;
-	s->n_waiting++;
-	schedule_dispatch(s);
+	LIST_INSERT_HEAD(&q->server->waiting, q, link);
+	q->server->n_waiting++;
+	schedule_dispatch(q->server);
 }
 
 static void leave_queue(struct sql_exchange *q)
 {
-	*q->link = q->next;
-	if (q->next)
-		q->next->link = q->link;
-	q->link = NULL;
+	LIST_REMOVE(q, link);
 	q->server->n_waiting--;
 }
 
@@ -527,8 +516,8 @@ static void give_up_silent_addresses(struct server *s)
 {
 	const gn_time expired = expiry(s);
 
-	for (struct connection *c = s->connections, *next; c; c = next) {
-		next = c->next;
+	for (struct connection *c = LIST_FIRST(&s->connections), *next; c; c = next) {
+		next = LIST_NEXT(c, link);
 		if ((c->state != CONNECTING && c->state != AUTHENTICATING) || c->opened >= expired)
 			continue;
 		if (!forget_silence(s, pq.PQhostaddr(c->pg)))
@@ -573,11 +562,11 @@ static unsigned choose_addresses(const struct server *s, const struct gn_host_ad
 static void fail_attempt(struct connection *c, const char *message, int error)
 {
 	struct server *server = c->server;
-	struct sql_exchange *q = c->opened < expiry(server) ? NULL : server->waiting;
+	struct sql_exchange *q = c->opened < expiry(server) ? NULL : LIST_FIRST(&server->waiting);
 
 	server->others_failed |= message != NULL;
-	while (q && q->next)
-		q = q->next;
+	while (q && LIST_NEXT(q, link))
+		q = LIST_NEXT(q, link);
 	if (q && message) {
 		fail_connection(&q->e, message);
 	} else if (q) {
@@ -698,9 +687,8 @@ static void open_connection(struct server *server)
 
 	*c = (struct connection){ .d = { .fd = -1, .on_ready = on_ready, .context = c },
 				  .server = server,
-				  .next = server->connections,
 				  .opened = server->attempted = gn_now() };
-	server->connections = c;
+	LIST_INSERT_HEAD(&server->connections, c, link);
 	server->count[RESOLVING]++;
 	server->pool->s->connecting++;
 	if (server->fixed.n)
@@ -734,13 +722,13 @@ static void on_dispatch(struct gn_timer *timer)
 	struct server *s = timer->context;
 	const gn_time now = gn_now();
 
-	while (s->waiting && s->count[IDLE]) {
-		struct connection *c = s->connections;
+	while (s->n_waiting && s->count[IDLE]) {
+		struct connection *c = LIST_FIRST(&s->connections);
 
 		while (c->state != IDLE)
-			c = c->next;
-		if (gn_exchange_reuse(&s->waiting->e, c->d.fd))
-			begin_exchange(c, s->waiting);
+			c = LIST_NEXT(c, link);
+		if (gn_exchange_reuse(&LIST_FIRST(&s->waiting)->e, c->d.fd))
+			begin_exchange(c, LIST_FIRST(&s->waiting));
 		else
 			close_connection(c);
 	}
@@ -750,7 +738,7 @@ static void on_dispatch(struct gn_timer *timer)
 		const uint32_t attempts = s->count[RESOLVING] + s->count[CONNECTING];
 		const uint32_t room = s->pool->connections - count_accepted(s);
 
-		if (!s->waiting || !room ||
+		if (!s->n_waiting || !room ||
 		    (now < s->attempted + ATTEMPT_INTERVAL &&
 		     (attempts >= room || attempts + s->count[AUTHENTICATING] >= s->n_waiting)))
 			break;
@@ -823,7 +811,7 @@ static void stop(struct gn_transfer *e)
 		free(q->parameters[--q->n_parameters]);
 	e->result.no_effect |= e->result.outcome && !may_have_committed(q);
 	free(q->script.text);
-	if (q->link)
+	if (!c)
 		leave_queue(q);
 	const PGTransactionStatusType status = c ? pq.PQtransactionStatus(c->pg) : PQTRANS_UNKNOWN;
 

@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "live/node/exchange/lookup.h"
 #include "live/node/exchange/resp.h"
@@ -19,7 +20,7 @@ enum { IDLE_MAX = 1024 }; /* idle connections per server */
 struct connection {
 	struct gn_descriptor d;
 	struct server *server;
-	struct connection *next, **link;  /* in the server's list while idle */
+	LIST_ENTRY(connection) link;	  /* in the server's list while idle */
 	struct socket_exchange *exchange; /* NULL while idle */
 	gn_time idle_since;
 	unsigned address; /* its index among those of the server */
@@ -29,7 +30,7 @@ struct connection {
 struct lookup {
 	struct gn_descriptor d;
 	gn_time started;
-	struct socket_exchange *waiting;
+	LIST_HEAD(, socket_exchange) waiting;
 };
 
 struct server {
@@ -37,7 +38,7 @@ struct server {
 	struct gn_event_loop *loop;
 	struct gn_host_addresses fixed; /* none if each new connection needs a DNS lookup */
 	struct lookup *lookup;		/* the latest one, or NULL */
-	struct connection *idle;	/* the most recently used one first */
+	LIST_HEAD(, connection) idle;	/* the most recently used one first */
 	uint32_t n_idle;
 	unsigned first; /* the address that new connections try first */
 	char host[];
@@ -47,7 +48,7 @@ struct socket_exchange {
 	struct gn_transfer e;
 	struct server *server;
 	struct lookup *lookup;
-	struct socket_exchange *next, **link; /* among those that wait for the lookup */
+	LIST_ENTRY(socket_exchange) link; /* among those that wait for the lookup */
 	struct gn_host_addresses addresses;
 	unsigned first, tried; /* index and number of addresses */
 	int first_error;       /* of connecting */
@@ -67,9 +68,7 @@ static bool is_tcp(const struct gn_exchanger *x)
 
 static struct connection *take_idle(struct connection *c)
 {
-	*c->link = c->next;
-	if (c->next)
-		c->next->link = c->link;
+	LIST_REMOVE(c, link);
 	c->server->n_idle--;
 	return c;
 }
@@ -78,11 +77,7 @@ static void put_idle(struct connection *c)
 {
 	c->exchange = NULL;
 	c->idle_since = gn_now();
-	c->link = &c->server->idle;
-	c->next = *c->link;
-	if (c->next)
-		c->next->link = &c->next;
-	*c->link = c;
+	LIST_INSERT_HEAD(&c->server->idle, c, link);
 	c->server->n_idle++;
 }
 
@@ -266,10 +261,8 @@ static void leave_lookup(struct socket_exchange *s)
 	struct lookup *l = gn_steal_ptr(&s->lookup);
 
 	s->e.resolving = false;
-	*s->link = s->next;
-	if (s->next)
-		s->next->link = s->link;
-	if (l->waiting)
+	LIST_REMOVE(s, link);
+	if (!LIST_EMPTY(&l->waiting))
 		return;
 	if (s->server->lookup == l)
 		s->server->lookup = NULL;
@@ -281,7 +274,7 @@ static void leave_lookup(struct socket_exchange *s)
 /* The result stays in the socket, so the loop calls this function once for each exchange that waits. */
 static void on_lookup(struct gn_descriptor *d)
 {
-	struct socket_exchange *s = ((struct lookup *)d->context)->waiting;
+	struct socket_exchange *s = LIST_FIRST(&((struct lookup *)d->context)->waiting);
 
 	if (recv(d->fd, &s->addresses, sizeof(s->addresses), MSG_PEEK) != sizeof(s->addresses))
 		s->addresses.error = EAI_SYSTEM;
@@ -313,19 +306,15 @@ static int join_lookup(struct socket_exchange *s)
 	}
 	s->lookup = l;
 	s->e.resolving = true;
-	s->link = &l->waiting;
-	s->next = l->waiting;
-	if (s->next)
-		s->next->link = &s->next;
-	l->waiting = s;
+	LIST_INSERT_HEAD(&l->waiting, s, link);
 	return l->d.fd < 0 ? l->d.fd : gn_descriptor_watch(server->loop, &l->d, EPOLLIN);
 }
 
 /* Return an idle connection that is not stale, and is still open and silent; or NULL. */
 static struct connection *reuse(struct socket_exchange *s)
 {
-	while (s->server->idle) {
-		struct connection *c = take_idle(s->server->idle);
+	while (!LIST_EMPTY(&s->server->idle)) {
+		struct connection *c = take_idle(LIST_FIRST(&s->server->idle));
 
 		if (c->idle_since >= s->e.x->stale && gn_exchange_reuse(&s->e, c->d.fd))
 			return c;

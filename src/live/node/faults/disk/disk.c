@@ -5,6 +5,7 @@
 #include "live/node/faults/disk/disk.h"
 
 #include <fcntl.h>
+#include <sys/queue.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/vfs.h>
@@ -26,7 +27,7 @@ struct listener {
 	struct gn_descriptor descriptor;
 	struct gn_event_loop *loop;
 	struct gn_undo_log log;
-	struct request *requests;
+	LIST_HEAD(, request) requests;
 	struct gn_timer write_back;
 	int root;	     /* of the processes; negative until a file is mapped */
 	uint64_t calls_seen; /* see gn_activity_since() */
@@ -35,7 +36,7 @@ struct listener {
 
 struct request {
 	struct listener *listener;
-	struct request *next;
+	LIST_ENTRY(request) link;
 	struct gn_call call;
 	struct gn_timer timer;
 	gn_time arrived, due, interrupted;
@@ -278,7 +279,7 @@ static void start_write_back(struct listener *l, const struct gn_call *c)
 
 static void release(struct listener *l)
 {
-	if (l->requests || l->descriptor.events)
+	if (!LIST_EMPTY(&l->requests) || l->descriptor.events)
 		return;
 	gn_timer_set(l->loop, &l->write_back, GN_NEVER);
 	gn_close_p(&l->root);
@@ -289,11 +290,8 @@ static void release(struct listener *l)
 static void forget(struct request *q)
 {
 	struct listener *l = q->listener;
-	struct request **link = &l->requests;
 
-	while (*link != q)
-		link = &(*link)->next;
-	*link = q->next;
+	LIST_REMOVE(q, link);
 	free(q);
 	release(l);
 }
@@ -364,11 +362,11 @@ static void on_timer(struct gn_timer *timer)
 static struct request *find_interrupted(const struct listener *l, const struct gn_call *c)
 {
 	const size_t size = (c->type && c->type->kind == GN_CALL_SYNC ? 1 : 3) * sizeof(*c->n.data.args);
-	struct request *q = l->requests;
+	struct request *q = LIST_FIRST(&l->requests);
 
 	while (q && (q->call.n.pid != c->n.pid || q->call.type != c->type ||
 		     memcmp(q->call.n.data.args, c->n.data.args, size)))
-		q = q->next;
+		q = LIST_NEXT(q, link);
 	return q;
 }
 
@@ -397,10 +395,9 @@ static void on_call(struct gn_descriptor *d)
 		return;
 	}
 	q = gn_alloc(1, sizeof(*q));
-	*q = (struct request){
-		l, l->requests, c, { .on_expire = on_timer, .context = q }, .arrived = gn_now()
-	};
-	l->requests = q;
+	*q = (struct request){ l, .call = c, .arrived = gn_now() };
+	q->timer = (struct gn_timer){ .on_expire = on_timer, .context = q };
+	LIST_INSERT_HEAD(&l->requests, q, link);
 	for (uint64_t i = 0; gn_call_next_operation(&q->call, &i, &c);)
 		count_for_triggers(q, &c);
 	decide(q);
@@ -414,8 +411,11 @@ void gn_disk_serve(struct gn_event_loop *loop, int listener, const struct gn_und
 {
 	struct listener *l = gn_alloc(1, sizeof(*l));
 
-	*l = (struct listener){ { .fd = listener, .on_ready = on_call, .context = l }, loop,	  *log, NULL,
-				{ .on_expire = on_write_back, .context = l },	       .root = -1 };
+	*l = (struct listener){ .descriptor = { .fd = listener, .on_ready = on_call, .context = l },
+				.loop = loop,
+				.log = *log,
+				.write_back = { .on_expire = on_write_back, .context = l },
+				.root = -1 };
 	if (gn_descriptor_watch(loop, &l->descriptor, EPOLLIN) == 0)
 		return;
 	gn_intercept_report(log->settings, &(struct gn_err){ "out of memory for disk faults" });
