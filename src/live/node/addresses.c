@@ -32,12 +32,6 @@ void gn_addresses_init(struct gn_addresses *a, const struct gn_topology *t)
 	*a = (struct gn_addresses){ .topology = t, .by_ip = by_ip };
 }
 
-void gn_addresses_done(struct gn_addresses *a)
-{
-	free(a->by_ip);
-	a->by_ip = NULL;
-}
-
 uint32_t gn_addresses_find(const struct gn_addresses *a, uint32_t ip)
 {
 	uint32_t low = 0, high = a->topology->gossip.n_members;

@@ -10,8 +10,8 @@ struct gn_addresses {
 	uint32_t *by_ip;
 };
 
+/* A gossip process keeps the table until it exits. Any other owner frees a->by_ip. */
 void gn_addresses_init(struct gn_addresses *a, const struct gn_topology *t);
-void gn_addresses_done(struct gn_addresses *a);
 
 /* Return the member with the IPv4 address @ip (host byte order), or GN_NONE. */
 uint32_t gn_addresses_find(const struct gn_addresses *a, uint32_t ip);

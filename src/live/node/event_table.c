@@ -31,11 +31,10 @@ int gn_event_table_new(const struct gn_topology *t, struct gn_event_table **ret,
 	return 0;
 }
 
-struct gn_event_table *gn_event_table_free(struct gn_event_table *b)
+void gn_event_table_free(struct gn_event_table *b)
 {
 	if (b)
 		munmap(b, size_of(b->capacity, b->requests));
-	return NULL;
 }
 
 /* Check that an event with @size bytes can become the entry @i. */

@@ -35,7 +35,7 @@ struct gn_event_table {
 };
 
 int gn_event_table_new(const struct gn_topology *t, struct gn_event_table **ret, struct gn_err *err);
-struct gn_event_table *gn_event_table_free(struct gn_event_table *b);
+void gn_event_table_free(struct gn_event_table *b);
 
 /* Add an event with the payload @text that @node publishes at the time @t. @ret receives its number. Return:
  * 0; -EINVAL if the text is empty or too long; -ENOSPC if the table is full. */

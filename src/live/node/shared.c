@@ -51,8 +51,7 @@ void gn_shared_done(struct gn_shared *s)
 	if (s->base)
 		munmap(s->base, total_size(s));
 	gn_event_table_free(s->event_table);
-	if (s->fd >= 0)
-		close(s->fd);
+	gn_close_p(&s->fd);
 	*s = (struct gn_shared){ .fd = -1 };
 }
 
@@ -88,23 +87,8 @@ int gn_node_mapping_init(struct gn_node_mapping *own, const struct gn_shared *s,
 		munmap(control, page);
 		return code;
 	}
-	*own = (struct gn_node_mapping){
-		.control = control,
-		.slice = slice,
-		.capacity = s->capacity,
-		.page_size = page,
-		.slice_size = s->slice_size,
-	};
+	*own = (struct gn_node_mapping){ control, slice, s->capacity, page };
 	return 0;
-}
-
-void gn_node_mapping_done(struct gn_node_mapping *own)
-{
-	if (own->control)
-		munmap((void *)own->control, own->page_size);
-	if (own->slice)
-		munmap(own->slice, own->slice_size);
-	*own = (struct gn_node_mapping){ .control = NULL };
 }
 
 uint64_t gn_ring_unread(const struct gn_slice *s)

@@ -261,14 +261,13 @@ struct gn_node_mapping {
 	const struct gn_control *control;
 	struct gn_slice *slice;
 	uint64_t capacity;
-	size_t page_size, slice_size;
+	size_t page_size;
 };
 
 /* In a node process, map the control page and the slice of @member. Then call gn_shared_done() on @s to unmap
- * the inherited slices of other nodes. Release @own with gn_node_mapping_done(). */
+ * the inherited slices of other nodes. The mappings last until the process exits. */
 int gn_node_mapping_init(struct gn_node_mapping *own, const struct gn_shared *s, uint32_t member,
 			 struct gn_err *err);
-void gn_node_mapping_done(struct gn_node_mapping *own);
 
 /* Append the log record @r to the ring buffer in @s, which holds @capacity records. Return: false if the
  * ring is full; the record is then dropped and counted. */

@@ -43,7 +43,7 @@ GN_DEFINE_HEAP(timers, struct gn_loop *, struct timer, h->timers[i], a->at < b->
 
 int gn_loop_new(const struct gn_topology *t, uint32_t n, struct gn_loop **ret, struct gn_err *err)
 {
-	GN_CLEANUP(gn_loop_free_p) struct gn_loop *l = gn_alloc(1, sizeof(*l) + n * sizeof(*l->members));
+	struct gn_loop *l = gn_alloc(1, sizeof(*l) + n * sizeof(*l->members));
 
 	l->epoll = -1;
 	l->timers = gn_alloc(n, sizeof(*l->timers));
@@ -52,20 +52,18 @@ int gn_loop_new(const struct gn_topology *t, uint32_t n, struct gn_loop **ret, s
 	const int r = gn_stepper_new(t, l->members, n, &l->stepper, err);
 
 	if (r)
-		return r;
-	*ret = gn_steal_ptr(&l);
-	return 0;
+		gn_loop_free(l);
+	else
+		*ret = l;
+	return r;
 }
 
-struct gn_loop *gn_loop_free(struct gn_loop *l)
+void gn_loop_free(struct gn_loop *l)
 {
-	if (l) {
-		gn_stepper_free(l->stepper);
-		gn_close_p(&l->epoll);
-		free(l->timers);
-		free(l);
-	}
-	return NULL;
+	gn_stepper_free(l->stepper);
+	gn_close_p(&l->epoll);
+	free(l->timers);
+	free(l);
 }
 
 struct gn_loop_member *gn_loop_members(struct gn_loop *l)

@@ -56,12 +56,7 @@ struct gn_loop_config {
 /* Create the event loop for @n members of @t, and allocate all the memory that it needs. A process can
  * inherit a copy across fork(). Return: 0; -EINVAL if the protocol rejects its configuration; -ENOMEM. */
 int gn_loop_new(const struct gn_topology *t, uint32_t n, struct gn_loop **ret, struct gn_err *err);
-struct gn_loop *gn_loop_free(struct gn_loop *l);
-
-static inline void gn_loop_free_p(struct gn_loop **l)
-{
-	gn_loop_free(*l);
-}
+void gn_loop_free(struct gn_loop *l);
 
 /* Return the array of the members. */
 struct gn_loop_member *gn_loop_members(struct gn_loop *l);

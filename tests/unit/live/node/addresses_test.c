@@ -42,7 +42,7 @@ static void each_member_is_found_and_nobody_else(void **unused)
 		assert_int_equal(gn_addresses_find(&a, GN_ADDRESS_POOL + NODES), GN_NONE);
 		assert_int_equal(gn_addresses_find(&a, 0), GN_NONE);
 		assert_int_equal(gn_addresses_find(&a, UINT32_MAX), GN_NONE);
-		gn_addresses_done(&a);
+		free(a.by_ip);
 	}
 }
 

@@ -262,9 +262,6 @@ static void a_node_sees_its_own_slice_only(void **state)
 	assert_int_equal(gn_shared_slice(s, 2)->counters.calls, 5);
 	gn_shared_control(s)->start = 99;
 	assert_int_equal(own.control->start, 99);
-	gn_node_mapping_done(&own);
-	assert_null(own.slice);
-	gn_node_mapping_done(&own);
 }
 
 static void lateness_falls_into_its_bucket(void **unused)

@@ -94,8 +94,7 @@ static void set_up(struct fixture *p, const struct gn_topology *t, gn_dur stop_a
 static void tear_down(struct fixture *p)
 {
 	gn_loop_free(p->loop);
-	gn_addresses_done(&p->addresses);
-	gn_node_mapping_done(&p->own);
+	free(p->addresses.by_ip);
 	gn_shared_done(&p->shared);
 	close(p->socket);
 	close(p->stop);

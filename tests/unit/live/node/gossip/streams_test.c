@@ -105,7 +105,7 @@ static int tear_down(void **state)
 
 	stop(f, SENDER, false);
 	stop(f, RECEIVER, false);
-	gn_addresses_done(&f->addresses);
+	free(f->addresses.by_ip);
 	close(f->reserved);
 	free(f);
 	return 0;
