@@ -122,7 +122,7 @@ int gn_ipc_read(struct gn_ipc *d)
 				     .msg_namelen = sizeof(from),
 				     .msg_iov = &part,
 				     .msg_iovlen = 1,
-				     .msg_control = d->control,
+				     .msg_control = &d->control,
 				     .msg_controllen = sizeof(d->control) };
 	const ssize_t size = recvmsg(d->fd, &d->header, MSG_DONTWAIT);
 	const uint32_t ip = ntohl(from.sin_addr.s_addr);

@@ -63,7 +63,7 @@ struct gn_ipc {
 	/* The last received datagram. */
 	uint32_t from;	      /* source address, or 0 for a local message */
 	struct msghdr header; /* holds the kernel's receive timestamp */
-	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct timespec))];
+	union gn_timestamp_control control;
 	const uint8_t *gossip, *payload;
 	size_t gossip_size, size; /* lengths of the gossip and of the payload */
 };

@@ -2,7 +2,7 @@
 #include "live/node/socket.h"
 
 #include <linux/sock_diag.h>
-#include <sys/socket.h>
+#include <string.h>
 
 #include "util/util.h"
 
@@ -14,10 +14,14 @@ static void enlarge(int fd, int force, int option)
 		setsockopt(fd, SOL_SOCKET, option, &size, sizeof(size));
 }
 
-void gn_socket_enlarge(int fd)
+gn_time gn_socket_timestamp(const struct msghdr *m)
 {
-	enlarge(fd, SO_RCVBUFFORCE, SO_RCVBUF);
-	enlarge(fd, SO_SNDBUFFORCE, SO_SNDBUF);
+	const struct cmsghdr *c = CMSG_FIRSTHDR(m);
+	struct timespec ts = { 0 };
+
+	if (c && c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_TIMESTAMPNS)
+		memcpy(&ts, CMSG_DATA(c), sizeof(ts));
+	return (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec;
 }
 
 uint32_t gn_socket_drops(int fd)
@@ -34,7 +38,8 @@ int gn_socket_open(void)
 
 	if (fd < 0)
 		return -errno;
-	gn_socket_enlarge(fd);
+	enlarge(fd, SO_RCVBUFFORCE, SO_RCVBUF);
+	enlarge(fd, SO_SNDBUFFORCE, SO_SNDBUF);
 	return fd;
 }
 

@@ -20,11 +20,8 @@ struct request {
 
 static int create_socket(int type)
 {
-	const int fd = socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-
-	if (fd >= 0 && type == SOCK_DGRAM)
-		gn_socket_enlarge(fd);
-	return fd;
+	return type == SOCK_DGRAM ? gn_socket_open()
+				  : socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 
 /* ---- the client ---- */

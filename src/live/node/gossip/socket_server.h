@@ -25,5 +25,5 @@ _Noreturn void gn_socket_server_run(const struct gn_topology *t, int parent,
 void gn_socket_server_use(int socket);
 
 /* Create a non-blocking IPv4 socket of @type for @member. Without a server, the caller must be in the
- * member's network namespace. Return: the socket, or -1 with errno set. */
+ * member's network namespace. Return: the socket, or a negative number with errno set. */
 int gn_member_socket(uint32_t member, int type);

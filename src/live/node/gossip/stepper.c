@@ -24,12 +24,6 @@ struct batch {
 	room *data; /* one buffer per message */
 };
 
-/* Buffer for the only control message that is requested: the kernel's receive timestamp. */
-union control {
-	struct cmsghdr header; /* for alignment */
-	uint8_t space[CMSG_SPACE(sizeof(struct timespec))];
-};
-
 /* Data from a program that is about to be sent. The protocol's next datagram to the same member is
  * piggybacked on it. */
 struct piggyback {
@@ -80,7 +74,7 @@ struct gn_stepper {
 	unsigned n_queued;
 	struct piggyback piggyback;
 	struct batch in, out;
-	union control control[RECEIVE_BATCH];
+	union gn_timestamp_control control[RECEIVE_BATCH];
 };
 
 _Static_assert(SEND_BATCH <= RECEIVE_BATCH, "both use struct batch");
@@ -402,12 +396,11 @@ static void init_output(struct gn_stepper *s)
 /* Read the clock, and update the offset of CLOCK_REALTIME (used for kernel timestamps) if it was set. */
 static void read_clocks(struct gn_stepper *s)
 {
-	struct timespec ts;
-
 	for (int tries = 0; tries < 3; tries++) {
-		clock_gettime(CLOCK_REALTIME, &ts);
+		const gn_time wall = gn_wall_now();
+
 		read_clock(s);
-		const gn_dur ahead = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - s->now;
+		const gn_dur ahead = wall - s->now;
 
 		if (ahead - s->realtime_ahead + CLOCK_TOLERANCE < 2 * CLOCK_TOLERANCE)
 			return;
@@ -419,15 +412,9 @@ static void read_clocks(struct gn_stepper *s)
  * process does not count as network delay. */
 static gn_time arrival_of(const struct gn_stepper *s, struct msghdr *m)
 {
-	struct cmsghdr *c = CMSG_FIRSTHDR(m);
-	struct timespec ts;
+	const gn_time stamp = gn_socket_timestamp(m);
 
-	if (!c || c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPNS)
-		return s->now;
-	memcpy(&ts, CMSG_DATA(c), sizeof(ts));
-	gn_time t = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - s->realtime_ahead;
-
-	return GN_MIN(GN_MAX(t, resumed_at(s)), s->now);
+	return stamp ? GN_MIN(GN_MAX(stamp - s->realtime_ahead, resumed_at(s)), s->now) : s->now;
 }
 
 /* Return whether the schedule orders this datagram to be dropped, and count it if so. */

@@ -6,8 +6,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
-#include <linux/sock_diag.h>
-
+#include "live/node/socket.h"
 #include "topo/topology.h"
 #include "util/loop.h"
 
@@ -128,16 +127,11 @@ enum {
 #define IDLE_TIMEOUT	(500 * GN_MSEC)
 #define NO_DATA_TIMEOUT (5 * GN_SEC)
 
-union control {
-	struct cmsghdr header; /* for alignment */
-	char space[CMSG_SPACE(sizeof(struct timespec))];
-};
-
 struct batch {
 	struct mmsghdr message[BATCH];
 	struct iovec part[BATCH];
 	struct gn_probe_datagram data[BATCH];
-	union control control[BATCH];
+	union gn_timestamp_control control[BATCH];
 };
 
 struct receiver {
@@ -180,13 +174,7 @@ int gn_probe_open(const struct in_addr *here, struct sockaddr_in *ret_bound, int
 static gn_time arrival_of(const struct receiver *r, struct msghdr *m, gn_time sent)
 {
 	const struct gn_clock_estimate clock = gn_probe_clock(r->clock);
-	struct cmsghdr *c = CMSG_FIRSTHDR(m);
-	struct timespec ts;
-
-	if (!c || c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_TIMESTAMPNS)
-		return GN_MAX(gn_clock_to_coordinator(&clock, gn_now()), sent);
-	memcpy(&ts, CMSG_DATA(c), sizeof(ts));
-	gn_time t = (gn_time)ts.tv_sec * GN_SEC + (gn_time)ts.tv_nsec - r->realtime_ahead;
+	const gn_time stamp = gn_socket_timestamp(m), t = stamp ? stamp - r->realtime_ahead : gn_now();
 
 	return GN_MAX(gn_clock_to_coordinator(&clock, t), sent);
 }
@@ -282,8 +270,6 @@ int gn_probe_receive(int fd, int end, uint64_t id, const struct gn_machine_clock
 {
 	GN_CLEANUP(gn_free_p) struct receiver *r = gn_alloc(1, sizeof(*r));
 	struct gn_event_loop loop;
-	uint32_t info[SK_MEMINFO_VARS] = { 0 };
-	socklen_t size = sizeof(info);
 
 	*r = (struct receiver){ .arrivals = a,
 				.clock = clock,
@@ -302,7 +288,7 @@ int gn_probe_receive(int fd, int end, uint64_t id, const struct gn_machine_clock
 		result = gn_fail(err, -EIO,
 				 "the system clock was set during the probe, which "
 				 "invalidates the delays; run the probe again");
-	if (result == 0 && getsockopt(fd, SOL_SOCKET, SO_MEMINFO, info, &size) == 0)
-		a->refused = info[SK_MEMINFO_DROPS];
+	if (result == 0)
+		a->refused = gn_socket_drops(fd);
 	return result;
 }

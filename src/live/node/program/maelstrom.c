@@ -373,9 +373,8 @@ static void reject(struct gn_maelstrom *m, struct gn_json_span dest, struct gn_j
 static void send_to(struct gn_maelstrom *m, uint32_t member, const char *line, size_t n)
 {
 	struct gn_counters *c = &m->supervisor->own.slice->counters;
-	const struct sockaddr_in to = { .sin_family = AF_INET,
-					.sin_port = htons(m->supervisor->t->gossip.port),
-					.sin_addr.s_addr = htonl(gn_address_of(m->supervisor->t, member)) };
+	const struct gn_topology *t = m->supervisor->t;
+	const struct sockaddr_in to = gn_socket_address(gn_address_of(t, member), t->gossip.port);
 
 	if (n > MESSAGE_MAX)
 		gn_supervisor_log(m->supervisor,
