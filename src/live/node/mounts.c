@@ -43,44 +43,37 @@ struct mounts {
 	int private_dirs[GN_ARRAY_LEN(private_dirs)], disk_dirs[GN_ARRAY_LEN(disk_dirs)];
 	size_t n_disk_dirs; /* 0 without a real disk */
 	int *writable;	    /* one per entry of the program's `writable:` */
+	size_t n_writable, cap_writable;
 	struct gn_program_files files;
 };
 
-/* Return the mount of the real disk that contains @path, or -1. @ret_rest receives the rest of @path. */
-static int disk_tree_of(const struct mounts *m, const char *path, const char **ret_rest)
+/* Return the one of the @n @dirs that contains @path, or NULL. @ret_rest receives the rest of @path. */
+static const struct private_dir *find_dir(const struct private_dir *dirs, size_t n, const char *path,
+					  const char **ret_rest)
 {
-	for (size_t i = 0; i < m->n_disk_dirs; i++) {
-		if (!gn_is_below(path, disk_dirs[i].at))
+	for (const struct private_dir *d = dirs; d < dirs + n; d++) {
+		if (!gn_is_below(path, d->at))
 			continue;
-		path += strlen(disk_dirs[i].at);
+		path += strlen(d->at);
 		*ret_rest = path + (*path == '/');
-		return m->disk_dirs[i];
-	}
-	return -1;
-}
-
-/* Return the private directory that contains @path, or NULL. @ret_rest receives the rest of @path. */
-static const struct private_dir *private_dir_of(const char *path, const char **ret_rest)
-{
-	for (size_t i = 0; i < GN_ARRAY_LEN(private_dirs); i++) {
-		const size_t n = strlen(private_dirs[i].at);
-
-		if (!gn_is_below(path, private_dirs[i].at))
-			continue;
-		*ret_rest = path + n + (path[n] == '/');
-		return &private_dirs[i];
+		return d;
 	}
 	return NULL;
+}
+
+static const struct private_dir *private_dir_of(const char *path, const char **ret_rest)
+{
+	return find_dir(private_dirs, GN_ARRAY_LEN(private_dirs), path, ret_rest);
 }
 
 static struct gn_file_target target_of(const struct mounts *m, const char *path)
 {
 	const char *rest = NULL;
 	const struct private_dir *d = private_dir_of(path, &rest);
-	const int on_disk = disk_tree_of(m, path, &rest);
+	const struct private_dir *on_disk = find_dir(disk_dirs, m->n_disk_dirs, path, &rest);
 
-	if (on_disk >= 0)
-		return (struct gn_file_target){ on_disk, rest, true };
+	if (on_disk)
+		return (struct gn_file_target){ m->disk_dirs[on_disk - disk_dirs], rest, true };
 	return (struct gn_file_target){ d ? m->private_dirs[d - private_dirs] : -1, rest, false };
 }
 
@@ -367,15 +360,6 @@ static int clone_work_dir(const char *dir, const struct gn_program_user *u, stru
 		     : r;
 }
 
-static size_t count(gn_strv words)
-{
-	size_t n = 0;
-
-	while (words[n])
-		n++;
-	return n;
-}
-
 /* Clone the executable by its path, because /proc/self/exe refers to the previous mount namespace. */
 static int clone_self(void)
 {
@@ -419,12 +403,12 @@ static int clone_all(const struct gn_topology *t, uint32_t node, const char *dir
 	r = program->disk ? clone_disk_dirs(name, u, ret) : 0;
 	if (r < 0)
 		return gn_fail(err, r, "cannot set up the directories on the node's disk: %s", strerror(-r));
-	ret->writable = gn_alloc(count(program->writable) + 1, sizeof(*ret->writable));
-	for (size_t i = 0; program->writable[i]; i++) {
-		ret->writable[i] = gn_mount_clone(program->writable[i]);
-		if (ret->writable[i] < 0)
-			return gn_fail(err, ret->writable[i], "cannot bind-mount the writable path %s: %s",
-				       program->writable[i], strerror(-ret->writable[i]));
+	for (gn_strv path = program->writable; *path; path++) {
+		r = gn_mount_clone(*path);
+		if (r < 0)
+			return gn_fail(err, r, "cannot bind-mount the writable path %s: %s", *path,
+				       strerror(-r));
+		*GN_APPEND(ret->writable, ret->n_writable, ret->cap_writable) = r;
 	}
 	GN_CLEANUP(gn_free_p)
 	struct gn_file_target *targets = gn_alloc(program->n_files + 1, sizeof(*targets));
@@ -458,7 +442,7 @@ int gn_node_mounts_setup(const struct gn_topology *t, uint32_t node, const char 
 		r = mount_private_dirs(&mounts, gn_node_work_dir(t, node), u, err);
 	if (r == 0 && t->nodes[node].program)
 		r = mount_inbox(t->nodes[node].name, u, err);
-	for (size_t i = 0; r == 0 && program->writable[i]; i++) {
+	for (size_t i = 0; r == 0 && i < mounts.n_writable; i++) {
 		r = gn_mount_attach(mounts.writable[i], program->writable[i]);
 		if (r < 0)
 			gn_fail(err, r, "cannot mount the writable path %s in the node: %s",
@@ -489,7 +473,7 @@ int gn_node_mounts_replace_disk(const struct gn_topology *t, uint32_t node, int 
 			umount2(disk_dirs[i].at, MNT_DETACH | UMOUNT_NOFOLLOW);
 	if (r == 0)
 		r = mount_disk_dirs(&m, &u);
-	if (r == 0 && disk_tree_of(&m, dir, &rest) >= 0)
+	if (r == 0 && find_dir(disk_dirs, m.n_disk_dirs, dir, &rest))
 		r = restore_work_dir(m.start, dir, &u);
 	return r < 0 ? gn_fail(err, r, "cannot mount its disk again: %s", strerror(-r)) : 0;
 }

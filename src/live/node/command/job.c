@@ -24,11 +24,11 @@ void gn_command_report_send(int socket, const struct gn_command_report *r)
 
 /* ---- output ---- */
 
-static void close_pipe(struct gn_command_job *j)
+static void close_descriptor(struct gn_command_job *j, struct gn_descriptor *d)
 {
-	gn_descriptor_watch(j->loop, &j->pipe, 0);
-	gn_close_p(&j->pipe.fd);
-	j->pipe.fd = -1;
+	gn_descriptor_watch(j->loop, d, 0);
+	gn_close_p(&d->fd);
+	d->fd = -1;
 }
 
 static void on_output(struct gn_descriptor *d)
@@ -36,7 +36,7 @@ static void on_output(struct gn_descriptor *d)
 	struct gn_command_job *j = d->context;
 
 	if (gn_command_output_read(&j->output, d->fd) == 0)
-		close_pipe(j);
+		close_descriptor(j, &j->pipe);
 	j->found |= gn_command_output_matched(&j->output, j->plan->output);
 	j->printed_ready |= gn_command_output_matched(&j->output, j->plan->ready.output);
 }
@@ -211,20 +211,13 @@ static void on_deadline(struct gn_timer *timer)
 	kill_attempt(j, gn_now() >= retry_deadline(j) ? GN_KILL_WITHIN : GN_KILL_TIMEOUT);
 }
 
-static void close_host(struct gn_command_job *j)
-{
-	gn_descriptor_watch(j->loop, &j->host, 0);
-	gn_close_p(&j->host.fd);
-	j->host.fd = -1;
-}
-
 static bool ask_host(struct gn_command_job *j, int output)
 {
 	j->host.fd = gn_hosting_socket(j->o->node, false);
 	if (j->host.fd < 0 || !gn_hosting_is_trusted(j->host.fd) ||
 	    gn_descriptor_watch(j->loop, &j->host, EPOLLIN) < 0 ||
 	    !gn_send_with_fd(j->host.fd, &j->report.command, sizeof(j->report.command), output))
-		close_host(j);
+		close_descriptor(j, &j->host);
 	return j->host.fd >= 0;
 }
 
@@ -251,7 +244,7 @@ static void attempt(struct gn_command_job *j, bool is_isolated)
 {
 	struct gn_err why;
 
-	close_pipe(j);
+	close_descriptor(j, &j->pipe);
 	j->output.n = j->output.left_out = 0;
 	j->killed = GN_KILL_NONE;
 	j->report.status = -1;
@@ -291,7 +284,7 @@ static void on_host(struct gn_descriptor *d)
 		j->is_hosted = status == GN_HOSTED_STARTED;
 		return;
 	}
-	close_host(j);
+	close_descriptor(j, &j->host);
 	gn_timer_set(j->loop, &j->deadline, GN_NEVER);
 	gn_timer_set(j->loop, &j->probe, GN_NEVER);
 	if (j->is_hosted || j->killed)

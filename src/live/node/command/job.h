@@ -36,12 +36,6 @@ struct gn_command_job {
 	struct gn_command_output output;
 };
 
-/* Return whether the job can be freed. */
-static inline bool gn_command_job_is_finished(const struct gn_command_job *j)
-{
-	return j->report.ended && j->pipe.fd < 0;
-}
-
 /* Start the job @j, which runs the shell command with index @command in the topology. The caller sets the
  * fields of @j up to .next and zeroes the rest; if it sets .killed to GN_KILL_POWER_OFF, the job fails. */
 void gn_command_job_start(struct gn_command_job *j, uint32_t command);

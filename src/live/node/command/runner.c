@@ -74,7 +74,7 @@ static void on_abort(void *context, const struct signalfd_siginfo *s)
 static void free_finished_jobs(struct runner *runner)
 {
 	for (struct gn_command_job **at = &runner->jobs, *j; (j = *at);) {
-		if (gn_command_job_is_finished(j)) {
+		if (j->report.ended && j->pipe.fd < 0) {
 			*at = j->next;
 			free(j);
 		} else {

@@ -116,21 +116,16 @@ static inline bool is_leaving(const struct gn_loop_member *m)
  * start, because thousands of simultaneous wakeups would delay the first timers. Call this before any
  * externally visible action.
  */
-static void await_start(struct gn_stepper *s)
-{
-	const struct timespec when = gn_timespec(s->start);
-
-	while (s->early && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &when, NULL) == EINTR)
-		;
-	s->early = false;
-}
-
 bool gn_stepper_await_start(struct gn_stepper *s)
 {
-	const bool was_early = s->early;
+	if (!s->early)
+		return false;
+	const struct timespec when = gn_timespec(s->start);
 
-	await_start(s);
-	return was_early;
+	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &when, NULL) == EINTR)
+		;
+	s->early = false;
+	return true;
 }
 
 static void send_datagrams(struct gn_stepper *s)
@@ -197,7 +192,7 @@ static void on_send(void *host, uint32_t to, const uint8_t *data, size_t size)
 	struct gn_stepper *s = host;
 	unsigned i = s->n_queued;
 
-	await_start(s);
+	gn_stepper_await_start(s);
 	s->n_outputs++;
 	if (is_violation(s, gn_output_check_send(&s->cluster, s->input, to, data, size, s->n_sent++)))
 		return;
@@ -222,7 +217,7 @@ static void on_stream(void *host, const struct gn_stream_message *m)
 	struct gn_stepper *s = host;
 	const bool known = m->event < s->cluster.max_events && s->member->known[m->event];
 
-	await_start(s);
+	gn_stepper_await_start(s);
 	s->n_outputs++;
 	if (is_violation(s,
 			 gn_output_check_message(s->protocol, &s->cluster, s->input, m, known, s->n_sent++)))
@@ -254,7 +249,7 @@ static void on_deliver(void *host, const struct gn_delivery *d)
 {
 	struct gn_stepper *s = host;
 
-	await_start(s);
+	gn_stepper_await_start(s);
 	s->n_outputs++;
 	/* This process cannot tell whether the event has been published yet. */
 	if (is_violation(s, gn_output_check_deliver(&s->cluster, s->input, d)) ||
@@ -307,7 +302,7 @@ static void on_call(void *host, uint32_t round, uint32_t peer)
 				     .t = s->now,
 				     .call = { .round = round, .peer = peer } };
 
-	await_start(s);
+	gn_stepper_await_start(s);
 	gn_counter_add(&s->counters->calls, 1);
 	/* Call records have low priority, so that they cannot crowd out arrivals. */
 	if (s->topology->log == GN_RECORDS_CALLS)
@@ -335,7 +330,7 @@ static void on_believe(void *host, const struct gn_belief *b)
 {
 	struct gn_stepper *s = host;
 
-	await_start(s);
+	gn_stepper_await_start(s);
 	s->n_outputs++;
 	if (is_violation(s, gn_output_check_believe(&s->cluster, s->input, s->has_membership, b)) ||
 	    is_violation(s, gn_output_check_change(b, belief_about(s, b->subject))))
@@ -372,19 +367,6 @@ static int feed(struct gn_stepper *s, struct gn_input *in)
 	if (!is_violation(s, gn_output_check_return(in, r, s->n_outputs)))
 		is_violation(s, gn_output_check_deadline(in, before, deadline));
 	return r;
-}
-
-static void init_output(struct gn_stepper *s)
-{
-	s->output = (struct gn_output){ .host = s,
-					.send = on_send,
-					.deliver = on_deliver,
-					.call = on_call,
-					.believe = on_believe,
-					.stream = on_stream,
-					.backlog = on_backlog,
-					.cancel = on_cancel,
-					.room = s->out.data[0] };
 }
 
 /* ---- datagrams from other members ---- */
@@ -614,19 +596,6 @@ static void on_stream_waited(void *context, gn_time since)
 {
 	read_clock(context);
 	count_wait(context, since);
-}
-
-static void init_callbacks(struct gn_stepper *s)
-{
-	s->stream_callbacks = (struct gn_stream_callbacks){ .context = s,
-							    .received = on_stream_received,
-							    .disconnected = on_stream_disconnected,
-							    .waited = on_stream_waited };
-	s->tcp = (struct gn_tcp_callbacks){ .context = s,
-					    .sent = on_tcp_sent,
-					    .received = on_tcp_received,
-					    .malformed = on_tcp_malformed,
-					    .failed = on_tcp_failed };
 }
 
 /* ---- programs ---- */
@@ -1046,6 +1015,28 @@ static void prepare(struct batch *b, uint16_t port)
 	}
 }
 
+static void init_callbacks(struct gn_stepper *s)
+{
+	s->output = (struct gn_output){ .host = s,
+					.send = on_send,
+					.deliver = on_deliver,
+					.call = on_call,
+					.believe = on_believe,
+					.stream = on_stream,
+					.backlog = on_backlog,
+					.cancel = on_cancel,
+					.room = s->out.data[0] };
+	s->stream_callbacks = (struct gn_stream_callbacks){ .context = s,
+							    .received = on_stream_received,
+							    .disconnected = on_stream_disconnected,
+							    .waited = on_stream_waited };
+	s->tcp = (struct gn_tcp_callbacks){ .context = s,
+					    .sent = on_tcp_sent,
+					    .received = on_tcp_received,
+					    .malformed = on_tcp_malformed,
+					    .failed = on_tcp_failed };
+}
+
 int gn_stepper_new(const struct gn_topology *t, struct gn_loop_member *members, uint32_t n,
 		   struct gn_stepper **ret, struct gn_err *err)
 {
@@ -1055,7 +1046,6 @@ int gn_stepper_new(const struct gn_topology *t, struct gn_loop_member *members, 
 	s->drops_interval = n > 1 ? SHARED_DROPS_INTERVAL : DROPS_INTERVAL;
 	prepare(&s->in, t->gossip.port);
 	prepare(&s->out, t->gossip.port);
-	init_output(s);
 	init_callbacks(s);
 	const int r = make_protocol(s, members, n, err);
 
