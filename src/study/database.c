@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <math.h>
 #include <string.h>
-#include <time.h>
 
 #include "live/uml/virtual_kernel.h"
 #include "store/reader.h"
@@ -366,12 +365,9 @@ static int add_results(struct gn_study_database *d, uint32_t run, const struct g
 static int add_provenance(struct gn_study_database *d, uint32_t run, const struct gn_study_outcome *o,
 			  struct gn_err *err)
 {
-	time_t started = (time_t)o->started;
-	struct tm tm;
-	char text[32];
-
-	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&started, &tm));
-	int r = insert(d, ADD_TIMING, GN_ROW(gn_id(run), gn_text(text), gn_integer((int64_t)o->wall)), err);
+	char date[GN_DATE_TEXT];
+	const struct gn_value started = gn_text(gn_format_date(date, (time_t)o->started));
+	const int r = insert(d, ADD_TIMING, GN_ROW(gn_id(run), started, gn_integer((int64_t)o->wall)), err);
 
 	return r ? r : insert(d, ADD_BUILD, GN_ROW(gn_id(run), gn_text(gn_exact_version)), err);
 }

@@ -112,11 +112,8 @@ static void figure(struct gn_json *j, const struct gn_grid *g, const struct gn_l
 	for (size_t i = 0; i < g->n; i++) {
 		if (l->places[i].line == GN_LINE_NONE)
 			continue;
-		gn_json_open(j, NULL, '[');
-		gn_json_integer(j, NULL, g->points[i].id);
-		gn_json_integer(j, NULL, l->places[i].line);
-		gn_json_real(j, NULL, l->places[i].x);
-		gn_json_close(j, ']');
+		gn_json_row(j, GN_ROW(gn_integer(g->points[i].id), gn_integer(l->places[i].line),
+				      gn_real(l->places[i].x)));
 	}
 	gn_json_close_table(j);
 	gn_json_close(j, '}');

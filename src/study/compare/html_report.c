@@ -89,31 +89,20 @@ static void sides(struct gn_json *j, const struct gn_comparison *c)
 		const struct gn_compared_side *s = &c->sides[k];
 		GN_CLEANUP(gn_free_p) char *backend = gn_settings_list(&s->settings.of[GN_SETTING_BACKEND]);
 
-		gn_json_open(j, NULL, '[');
-		gn_json_text(j, NULL, s->given);
-		gn_json_integer(j, NULL, (int64_t)s->n);
-		gn_json_text(j, NULL, backend);
-		gn_json_integer(j, NULL, s->fewest_members);
-		gn_json_integer(j, NULL, s->most_members);
-		gn_json_integer(j, NULL, (int64_t)s->suspect);
-		gn_json_integer(j, NULL, (int64_t)s->invalid);
-		gn_json_close(j, ']');
+		gn_json_row(j, GN_ROW(gn_text(s->given), gn_integer((int64_t)s->n), gn_text(backend),
+				      gn_integer(s->fewest_members), gn_integer(s->most_members),
+				      gn_integer((int64_t)s->suspect), gn_integer((int64_t)s->invalid)));
 	}
 	gn_json_close_table(j);
 }
 
-static void setting(void *context, const char *name, const struct gn_setting_values *a,
+static void setting(void *json, const char *name, const struct gn_setting_values *a,
 		    const struct gn_setting_values *b)
 {
 	GN_CLEANUP(gn_free_p) char *in_a = gn_settings_list(a);
 	GN_CLEANUP(gn_free_p) char *in_b = gn_settings_list(b);
-	struct gn_json *j = context;
 
-	gn_json_open(j, NULL, '[');
-	gn_json_text(j, NULL, name);
-	gn_json_text(j, NULL, in_a);
-	gn_json_text(j, NULL, in_b);
-	gn_json_close(j, ']');
+	gn_json_row(json, GN_ROW(gn_text(name), gn_text(in_a), gn_text(in_b)));
 }
 
 /* ---- quantities ---- */
@@ -183,13 +172,8 @@ static void curves(struct gn_json *j, const struct gn_compared_curves *of)
 		for (size_t i = 0; i < of->of[k].n; i++) {
 			const struct gn_compared_point *p = &of->of[k].points[i];
 
-			gn_json_open(j, NULL, '[');
-			gn_json_integer(j, NULL, k);
-			gn_json_integer(j, NULL, (int64_t)p->t_ns);
-			gn_json_real(j, NULL, p->low);
-			gn_json_real(j, NULL, p->median);
-			gn_json_real(j, NULL, p->high);
-			gn_json_close(j, ']');
+			gn_json_row(j, GN_ROW(gn_integer(k), gn_integer((int64_t)p->t_ns), gn_real(p->low),
+					      gn_real(p->median), gn_real(p->high)));
 		}
 	gn_json_close_table(j);
 }

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "study/execution/runner.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include "live/environment/virtual_time.h"
 #include "store/directory.h"
 #include "study/analysis/analysis.h"
@@ -11,8 +8,6 @@
 #include "study/execution/pool.h"
 #include "util/log.h"
 #include "util/loop.h"
-
-enum { LOCK_TRIES = 20, LOCK_WAIT_US = 50000 };
 
 /* Progress of the runs of one backend, in units of work, for estimating the remaining time. */
 struct backend_progress {
@@ -40,14 +35,13 @@ static int make_run(const struct gn_study_plan *p, const char *dir, uint32_t run
 	const bool has_company = gn_virtual_time_environment(p->kernel).is_repeatable; /* see pool.c */
 	GN_CLEANUP(gn_free_p)
 	char *files = has_company ? gn_format("%s/live-%u", dir, run + 1) : gn_format("%s/live", dir);
-	struct gn_topology *t = NULL;
-	int r = gn_study_load_checked(p, run, &t, err);
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
+	const int r = gn_study_load_checked(p, run, &t, err);
 
-	if (!r)
-		r = gn_study_is_live(p, run) ? gn_study_emulate(t, p->kernel, p->shaper, files, ret, err)
-					     : gn_study_simulate(t, ret, err);
-	gn_topology_free(t);
-	return r;
+	if (r)
+		return r;
+	return gn_study_is_live(p, run) ? gn_study_emulate(t, p->kernel, p->shaper, files, ret, err)
+					: gn_study_simulate(t, ret, err);
 }
 
 /* The parent keeps its own database connection open, but idle. */
@@ -100,21 +94,6 @@ static int start_workers(struct runner *r, struct gn_err *err)
 	return 0;
 }
 
-/* Lock the directory, because two studies in it would execute every run twice. The lock is taken after the
- * workers are forked, so that they do not inherit it. A process that was just killed may hold it briefly. */
-static int lock_dir(struct runner *r, struct gn_err *err)
-{
-	r->lock_fd = open(r->o->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (r->lock_fd < 0)
-		return gn_fail(err, -errno, "cannot open %s: %m", r->o->dir);
-	for (int i = 0; i < LOCK_TRIES; i++) {
-		if (!flock(r->lock_fd, LOCK_EX | LOCK_NB))
-			return 0;
-		usleep(LOCK_WAIT_US);
-	}
-	return gn_fail(err, -EINVAL, "%s: another study is already running in this directory", r->o->dir);
-}
-
 static int open_database(struct runner *r, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *path = gn_format("%s/study.db", r->o->dir);
@@ -151,12 +130,14 @@ static void plan_work(struct runner *r)
 	}
 }
 
+/* Lock the directory, because two studies in it would execute every run twice. The lock is taken after the
+ * workers are forked, so that they do not inherit it. */
 static int begin(struct runner *r, struct gn_err *err)
 {
 	int e = start_workers(r, err);
 
 	if (!e)
-		e = lock_dir(r, err);
+		e = gn_lock_directory(r->o->dir, "study", &r->lock_fd, err);
 	if (!e)
 		e = open_database(r, err);
 	if (!e)
