@@ -204,13 +204,6 @@ static void fill_point(struct gn_study_planning *p, const struct gn_study_entry 
 	*ret = (struct gn_study_point){ .sets = sets, .axes = axes, .values = values, .n_sets = e->n_keys };
 }
 
-static void fill_points(struct gn_study_planning *p)
-{
-	for (const struct gn_study_entry *e = p->entries; e < p->entries + p->n_entries; e++)
-		for (uint32_t n = 0; n < e->n_points; n++)
-			fill_point(p, e, n, &p->points[e->first_point + n]);
-}
-
 /* ---- the topologies of the points ---- */
 
 /* Report an error about "--set KEY=VALUE" at the position of that value in the study file. Repeats of the
@@ -341,7 +334,7 @@ static int check_point(struct gn_study_planning *p, struct gn_study_entry *e, ui
 	struct gn_load_options o = p->p.load;
 	size_t known = diags->n;
 	GN_CLEANUP(gn_diag_lines_done) struct gn_diag_lines own = { 0 };
-	struct gn_topology *t = NULL;
+	GN_CLEANUP(gn_topology_free_p) struct gn_topology *t = NULL;
 
 	o.sets = at->sets;
 	o.n_sets = at->n_sets;
@@ -351,7 +344,6 @@ static int check_point(struct gn_study_planning *p, struct gn_study_entry *e, ui
 
 	if (!r)
 		record_topology(p, e, number, t);
-	gn_topology_free(t);
 	for (size_t i = 0; i < own.n; i++)
 		if (!report_value(p, e, number, own.lines[i]))
 			report_line(diags, known, at, own.lines[i]);
@@ -372,7 +364,9 @@ static int plan_points(struct gn_study_planning *p, struct gn_diag_lines *diags)
 		return 0;
 	p->points = gn_alloc(2 * (size_t)n, sizeof(*p->points));
 	p->protocols = gn_alloc(n, sizeof(*p->protocols));
-	fill_points(p);
+	for (const struct gn_study_entry *e = p->entries; e < p->entries + p->n_entries; e++)
+		for (uint32_t k = 0; k < e->n_points; k++)
+			fill_point(p, e, k, &p->points[e->first_point + k]);
 	p->p.n_points = n;
 	for (uint32_t i = 0; i < p->n_entries; i++) {
 		struct gn_study_entry *e = &p->entries[i];

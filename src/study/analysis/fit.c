@@ -131,13 +131,6 @@ static double best_lambda(const struct directions *d, const double *y)
 	return lambda_of((double)best + (curvature > 0 ? (after - before) / (2 * curvature) : 0));
 }
 
-static void find_directions(const struct gn_point *points, size_t n, struct directions *ret)
-{
-	*ret = (struct directions){ .n = n, .weighted = gn_alloc(N_LAMBDAS * n, sizeof(*ret->weighted)) };
-	for (size_t i = 0; i < N_LAMBDAS; i++)
-		compute_direction(points, n, lambda_of((double)i), ret->weighted + i * n);
-}
-
 /* ---- one range ---- */
 
 /* Working state for fitting one range. */
@@ -175,7 +168,9 @@ static void fit_range(const struct gn_point *points, struct work *w)
 
 	points += w->range->first;
 	w->lambdas = gn_alloc(GN_RESAMPLES, sizeof(*w->lambdas));
-	find_directions(points, n, &w->directions);
+	w->directions = (struct directions){ .n = n, .weighted = gn_alloc(N_LAMBDAS * n, sizeof(double)) };
+	for (size_t i = 0; i < N_LAMBDAS; i++)
+		compute_direction(points, n, lambda_of((double)i), w->directions.weighted + i * n);
 	fit_laws(points, x, x + n, x + 2 * n, w);
 }
 
