@@ -4,6 +4,7 @@
 #include <search.h>
 #include <string.h>
 
+#include "util/json_fields.h"
 #include "util/printable.h"
 
 /* If more different words than this follow the same prefix, the further ones count as a variable (He et al.,
@@ -30,9 +31,8 @@ static struct prefix *extend(struct gn_behaviors *b, struct prefix *p, const cha
 
 	if (found || !may_add)
 		return found ? *found : NULL;
-	struct prefix *added = gn_alloc(1, sizeof(*added));
+	struct prefix *added = gn_memdup(&key, sizeof(key));
 
-	*added = key;
 	p->successors++;
 	if (tsearch(added, &b->prefixes, compare_prefixes))
 		return added;
@@ -162,7 +162,7 @@ void gn_behaviors_add(struct gn_behaviors *b, const struct gn_space *space, json
 		      uint32_t position, const struct gn_kept_run *run)
 {
 	json_t *list = json_object_get(sightings, "sightings");
-	const uint32_t counters = (uint32_t)json_integer_value(json_object_get(sightings, "counters"));
+	const uint32_t counters = (uint32_t)gn_json_get_int(sightings, "counters");
 	const uint32_t index = (uint32_t)b->n_kept;
 	json_int_t previous = INT64_MIN; /* when the latest behavior of the last moment first occurred */
 	struct gn_rand random;
@@ -171,7 +171,7 @@ void gn_behaviors_add(struct gn_behaviors *b, const struct gn_space *space, json
 	b->runs++;
 	b->last_run = position;
 	b->all_counters = GN_MAX(b->all_counters, counters);
-	b->is_full |= json_is_true(json_object_get(sightings, "full"));
+	b->is_full |= gn_json_get_bool(sightings, "full");
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		json_t *sighting;
 		json_int_t first;

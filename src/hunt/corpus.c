@@ -8,6 +8,7 @@
 #include "hunt/kinds.h"
 #include "report/format.h"
 #include "topo/client.h"
+#include "util/json_fields.h"
 #include "util/log.h"
 #include "util/save.h"
 
@@ -157,7 +158,7 @@ static size_t add_run(struct gn_behaviors *b, const struct gn_topology *t, json_
 	struct gn_kept_run *run = GN_APPEND(b->kept, b->n_kept, b->cap_kept);
 	json_t *faults = json_object_get(json, "faults");
 
-	*run = (struct gn_kept_run){ .seed = (uint64_t)json_integer_value(json_object_get(json, "seed")) };
+	*run = (struct gn_kept_run){ .seed = (uint64_t)gn_json_get_int(json, "seed") };
 	for (size_t i = 0; i < json_array_size(faults) && run->faults.n < GN_FAULTS_MAX; i++)
 		run->faults.n +=
 			fault_from_json(t, json_array_get(faults, i), &run->faults.all[run->faults.n]);
@@ -198,7 +199,7 @@ static int read_file(const char *path, json_t **ret, struct gn_err *err)
 		return gn_fail(err, -EINVAL, "cannot read %s: %s; name the directory of an earlier live hunt",
 			       path, strerror(errno));
 	*ret = S_ISREG(st.st_mode) && st.st_size <= SIZE_MAX_MIB << 20 ? json_load_file(path, 0, NULL) : NULL;
-	if (json_integer_value(json_object_get(*ret, "format")) == FORMAT &&
+	if (gn_json_get_int(*ret, "format") == FORMAT &&
 	    json_array_size(json_object_get(*ret, "runs")) <= GN_BEHAVIORS_MAX)
 		return 0;
 	return gn_fail(err, -EINVAL,
@@ -228,7 +229,7 @@ int gn_corpus_inherit(struct gn_behaviors *b, const struct gn_topology *t, const
 		return r;
 	json_t *runs = json_object_get(corpus, "runs"), *list = json_object_get(corpus, "behavior");
 
-	b->earlier_draws = (uint32_t)json_integer_value(json_object_get(corpus, "draws")) % (1u << 30);
+	b->earlier_draws = (uint32_t)gn_json_get_int(corpus, "draws") % (1u << 30);
 	for (size_t i = 0; i < json_array_size(runs); i++)
 		unusable += add_run(b, t, json_array_get(runs, i));
 	for (size_t i = 0; i < json_array_size(list); i++)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* Claims the directory of a hunt. An earlier hunt that cannot be resumed is moved aside. */
-#include <string.h>
 
 #include "hunt/journal.h"
 #include "store/directory.h"
@@ -9,9 +8,8 @@
 static bool contains_working_directory(const char *dir)
 {
 	GN_CLEANUP(gn_free_p) char *cwd = realpath(".", NULL);
-	const size_t n = strlen(dir);
 
-	return cwd && !strncmp(cwd, dir, n) && (!cwd[n] || cwd[n] == '/');
+	return cwd && gn_is_below(cwd, dir);
 }
 
 /* Leave an empty directory in place, because @dir may be a symbolic link to it. */

@@ -153,8 +153,6 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 	const int r = step == SQLITE_ROW ? 1 : step == SQLITE_DONE ? 0 : db_fail(j, err);
 
 	if (r == 1) {
-		const char *reasons = gn_db_text(q, 6);
-
 		ret->status = (enum gn_trial_status)sqlite3_column_int(q, 1);
 		ret->held = (uint64_t)sqlite3_column_int64(q, 2);
 		ret->broken = (uint64_t)sqlite3_column_int64(q, 3);
@@ -164,7 +162,7 @@ int gn_journal_find(struct gn_journal *j, const struct gn_trial *trial, uint32_t
 		if (sqlite3_column_bytes(q, 11)) /* older notes are shorter */
 			memcpy(&ret->notes, sqlite3_column_blob(q, 11),
 			       GN_MIN((size_t)sqlite3_column_bytes(q, 11), sizeof(ret->notes)));
-		snprintf(ret->reasons, sizeof(ret->reasons), "%s", reasons ? reasons : "");
+		snprintf(ret->reasons, sizeof(ret->reasons), "%s", gn_db_string(q, 6));
 	}
 	sqlite3_reset(q);
 	return r;

@@ -35,8 +35,8 @@ typedef gn_dur condition(const struct probe *p);
 
 static bool has_states(const struct gn_space *s)
 {
-	for (uint32_t i = 0; s->topology->nodes && i < s->n_targets; i++) {
-		const struct gn_program *program = s->topology->nodes[s->targets[i]].program;
+	for (uint32_t i = 0; i < s->n_targets; i++) {
+		const struct gn_program *program = gn_target_program(s->topology, s->targets[i]);
 
 		if (program && program->n_states)
 			return true;

@@ -66,7 +66,7 @@ static void limit_resources(const struct gn_topology *t)
 {
 	const struct gn_cluster cluster = gn_cluster_of(t);
 	const double members = cluster.members;
-	FILE *statm = fopen("/proc/self/statm", "re");
+	GN_CLEANUP(gn_fclose_p) FILE *statm = fopen("/proc/self/statm", "re");
 	struct gn_sizes sizes = { 0 };
 	double pages;
 
@@ -82,8 +82,6 @@ static void limit_resources(const struct gn_topology *t)
 
 		setrlimit(RLIMIT_AS, &(struct rlimit){ bytes, bytes });
 	}
-	if (statm)
-		fclose(statm);
 }
 
 static void metric_of_simulation(const struct gn_subject *s, const struct gn_topology *t,

@@ -420,13 +420,13 @@ int gn_space_new(const struct gn_topology *t, const struct gn_subject_options *o
 	find_conflicts(s);
 	if (!r)
 		r = space_find_targets(s, err);
-	if (!r) {
-		gn_space_list_openings(s);
-		*ret = s;
-		return 0;
+	if (r) {
+		gn_space_free(s);
+		return r;
 	}
-	gn_space_free(s);
-	return r;
+	gn_space_list_openings(s);
+	*ret = s;
+	return 0;
 }
 
 struct gn_space *gn_space_free(struct gn_space *s)

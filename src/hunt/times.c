@@ -310,7 +310,7 @@ bool gn_space_can_meet(const struct gn_space *s, uint32_t node, int64_t at)
 
 bool gn_space_can_meet_start(const struct gn_space *s, uint32_t node)
 {
-	const struct gn_program *program = s->topology->nodes ? s->topology->nodes[node].program : NULL;
+	const struct gn_program *program = gn_target_program(s->topology, node);
 
 	return program && program->delayed_start && gn_program_start_time(s->topology, node) >= s->from;
 }
