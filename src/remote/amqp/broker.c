@@ -179,10 +179,8 @@ static int check_interrupt(struct gn_broker *b, gn_time since, struct gn_err *er
 
 static bool join_briefly(pthread_t thread)
 {
-	struct timespec until;
+	const struct timespec until = gn_timespec(gn_wall_now() + GN_AMQP_INTERRUPT_POLL);
 
-	clock_gettime(CLOCK_REALTIME, &until);
-	until = gn_timespec((gn_time)until.tv_sec * GN_SEC + (gn_time)until.tv_nsec + GN_AMQP_INTERRUPT_POLL);
 	return !pthread_timedjoin_np(thread, NULL, &until);
 }
 

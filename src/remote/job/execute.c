@@ -409,10 +409,8 @@ static _Noreturn void job_process_main(const struct gn_job_options *o, const str
 {
 	struct gn_buffer answer = { 0 };
 	struct gn_err why = { "the job was interrupted" };
-	sigset_t none;
 
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	sigprocmask(SIG_SETMASK, GN_SIGSET(0), NULL);
 	umask(022);
 	const enum gn_job_result ending = execute_runs(o, job, directory, parent, &answer, &why);
 

@@ -16,9 +16,8 @@
 /* File names are checked for valid UTF-8 later, when the files are packed. */
 static int record_input(void *inputs, const char *path, const char *from)
 {
-	return json_object_set_new_nocheck(inputs, path, from ? json_string_nocheck(from) : json_null())
-		       ? -ENOMEM
-		       : 0;
+	gn_json_add(inputs, path, from ? json_string_nocheck(from) : json_null());
+	return 0;
 }
 
 /* Record a --with path under its absolute name, without resolving symbolic links in @given. */
@@ -66,21 +65,22 @@ static void warn_about_machine_path(const char *node, const char *path)
 		       node, path);
 }
 
-static int add_bind_mount(json_t *description, const char *recipient, const char *node,
-			  const struct gn_volume *v)
+static void add_bind_mount(json_t *description, const char *recipient, const char *node,
+			   const struct gn_volume *v)
 {
 	if (v->of_machine) {
 		warn_about_machine_path(node, v->source);
-		return record_input(json_object_get(json_object_get(description, "head"), "machine_paths"),
-				    v->source, NULL);
+		gn_json_add(json_object_get(json_object_get(description, "head"), "machine_paths"), v->source,
+			    json_null());
+		return;
 	}
 	if (!v->read_only && is_first_warning(v->source))
 		gn_log(GN_LOG_WARNING,
 		       "node %s: each %s gets a copy of %s, and changes to it are discarded; mount it "
 		       "read-only, or use a volume",
 		       node, recipient, v->source);
-	return record_input(json_object_get(description, "inputs"), v->source,
-			    v->create && access(v->source, F_OK) ? NULL : v->source);
+	record_input(json_object_get(description, "inputs"), v->source,
+		     v->create && access(v->source, F_OK) ? NULL : v->source);
 }
 
 void gn_job_add_mounts(const struct gn_topology *t, const char *recipient, bool trust, json_t *description)
@@ -93,9 +93,8 @@ void gn_job_add_mounts(const struct gn_topology *t, const char *recipient, bool 
 		for (gn_strv path = n->program ? n->program->writable : NULL; path && *path; path++)
 			warn_about_machine_path(n->name, *path);
 		for (uint32_t i = 0; c && i < c->n_volumes; i++)
-			if (c->volumes[i].type == GN_VOLUME_BIND &&
-			    add_bind_mount(description, recipient, n->name, &c->volumes[i]))
-				gn_out_of_memory();
+			if (c->volumes[i].type == GN_VOLUME_BIND)
+				add_bind_mount(description, recipient, n->name, &c->volumes[i]);
 	}
 }
 

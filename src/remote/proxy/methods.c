@@ -423,7 +423,7 @@ static int submit_job(struct gn_rpc_execution *c)
 	const struct gn_scheduler_request request = {
 		.directory = directory,
 		.executable = text(c, "executable"),
-		.nodes = (uint32_t)json_integer_value(json_object_get(c->arguments, "num_nodes")),
+		.nodes = (uint32_t)gn_json_get_int(c->arguments, "num_nodes"),
 		.walltime = (gn_dur)seconds * GN_SEC,
 	};
 	int r = gn_scheduler_submit(c->machine, &request, id, c->err);
@@ -457,11 +457,10 @@ static int cancel_job(struct gn_rpc_execution *c)
 static int machine_status(struct gn_rpc_execution *c)
 {
 	const int r = gn_scheduler_list_current(c->machine, &c->jobs, c->err);
-	uint32_t n[GN_SCHEDULED_FAILED + 1] = { 0 };
 
-	for (size_t i = 0; i < c->jobs.n; i++)
-		n[c->jobs.jobs[i].state]++;
-	c->result = json_sprintf("Connected (Q=%u,R=%u)", n[GN_SCHEDULED_QUEUED], n[GN_SCHEDULED_RUNNING]);
+	c->result =
+		json_sprintf("Connected (Q=%u,R=%u)", gn_scheduler_list_count(&c->jobs, GN_SCHEDULED_QUEUED),
+			     gn_scheduler_list_count(&c->jobs, GN_SCHEDULED_RUNNING));
 	return r;
 }
 
