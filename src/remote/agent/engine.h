@@ -10,7 +10,6 @@
 
 /* Where an agent listens for the coordinator, on both TCP and UDP. */
 struct gn_agent_address {
-	const char *name; /* of the machine, as in the key `machine:` */
 	const char *host; /* a name or an address that the coordinator and all agents can reach */
 	uint16_t port;
 };

@@ -329,7 +329,7 @@ int gn_shell_engine_new(const struct gn_engine_options *o, struct gn_hpc_cluster
 		machines[i] = (struct gn_placed_machine){ .name = c->machine.name,
 							  .cores = c->agent.cores,
 							  .memory = c->agent.memory };
-		agents[i] = (struct gn_agent_address){ .name = c->machine.name, .host = c->agent.address };
+		agents[i] = (struct gn_agent_address){ .host = c->agent.address };
 	}
 	arc4random_buf(&e->engine.secret, sizeof(e->engine.secret));
 	*ret = &e->engine;

@@ -373,7 +373,7 @@ static int add_machine(struct swarm *s, char *const node[], struct gn_err *err)
 		.cores = (uint32_t)(strtoull(node[NODE_CPUS], NULL, 10) / 1000000000),
 		.memory = strtoull(node[NODE_MEMORY], NULL, 10),
 	};
-	e->agents[i] = (struct gn_agent_address){ .name = node[NODE_NAME], .host = host_of(node) };
+	e->agents[i] = (struct gn_agent_address){ .host = host_of(node) };
 	s->nodes[e->n_machines++] = node[NODE_ID];
 	return 0;
 }

@@ -44,7 +44,7 @@ static void start_agent(uint32_t i)
 	assert_true(read(pipes[1], line, sizeof(line) - 1) > 0);
 	close(pipes[1]);
 	local.machines[i].name = "m";
-	local.agents[i] = (struct gn_agent_address){ "m", i % 2 ? "localhost" : "127.0.0.1",
+	local.agents[i] = (struct gn_agent_address){ i % 2 ? "localhost" : "127.0.0.1",
 						     (uint16_t)atoi(line + strlen(GN_AGENT_ANNOUNCEMENT)) };
 }
 
