@@ -22,8 +22,9 @@ static bool is_complete(sqlite3 *db)
 
 /* A replay may well fail, as its original did. Return: 0 if it has a result to compare, -ECHILD if the guest
  * has left none, or another error. */
-static int execute(const struct gn_live_options *o, struct gn_err *err)
+static int execute(const void *options, struct gn_err *err)
 {
+	const struct gn_live_options *o = options;
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
 	GN_CLEANUP(gn_free_p) char *snapshot = gn_format("%s/" GN_SNAPSHOT_FILE, o->output);
 	const int status = gn_live_run(o, err);
@@ -34,16 +35,11 @@ static int execute(const struct gn_live_options *o, struct gn_err *err)
 	return 0;
 }
 
-static int execute_in_child(const void *options, struct gn_err *err)
-{
-	return execute(options, err);
-}
-
 int gn_replay_silently(struct gn_live_options o, struct gn_err *err)
 {
 	struct gn_child_call call = {
 		{ .name = "a replay", .death_signal = SIGKILL, .stdio = GN_STDIO_ALL_NULL },
-		execute_in_child,
+		execute,
 		.context = &o
 	};
 
@@ -105,11 +101,10 @@ static int print_stopped(const char *dir, const struct gn_replay_options *o, FIL
 			fprintf(out, "%s\n", line);
 		}
 	}
-	FILE *snapshot = fopen(path, "re");
+	GN_CLEANUP(gn_fclose_p) FILE *snapshot = fopen(path, "re");
 
 	for (int c; snapshot && (c = getc(snapshot)) != EOF;)
 		putc(c, out);
-	gn_fclose_p(&snapshot);
 	return 0;
 }
 
