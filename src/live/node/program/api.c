@@ -18,60 +18,49 @@
 #include "topo/client.h"
 #include "util/proc.h"
 
-/* ---- a copy of the gossip process's membership table ---- */
+#define NO_GOSSIP "no gossip process runs in this node; add the node to gossip.on"
 
-struct members {
-	const struct gn_topology *topology; /* borrowed */
+enum { BATCH_MAX = 32 };	       /* IPC messages handled per turn of the event loop */
+#define CONNECT_INTERVAL (2 * GN_MSEC) /* for polling until the gossip process listens */
+
+struct gn_program_api {
+	struct gn_supervisor *supervisor;
+	void (*on_ready)(struct gn_supervisor *s);
+	struct gn_descriptor listener; /* the listening Unix socket */
+	struct gn_descriptor ipc;      /* socket to the gossip process; fd is -1 if there is none */
+	uint32_t dropped;
+	struct gn_timer connect_timer;
 	/* This node's view of each member's state; NULL if the protocol does not track membership. */
 	struct gn_belief *beliefs;
 	bool *known; /* per member: whether the gossip process knows it */
+	struct gn_api_clients clients;
 };
 
-static void members_init(struct members *m, const struct gn_topology *t, uint32_t node)
+/* ---- a copy of the gossip process's membership table ---- */
+
+static void members_init(struct gn_program_api *a, const struct gn_topology *t, uint32_t node)
 {
 	const struct gn_cluster c = gn_live_cluster_of(t);
 
-	*m = (struct members){ .topology = t };
 	if (!gn_gossips(t, node) || !gn_tracks_membership(t->gossip.protocol, &c))
 		return;
-	m->beliefs = gn_alloc(c.members, sizeof(*m->beliefs));
-	m->known = gn_alloc(c.members, sizeof(*m->known));
+	a->beliefs = gn_alloc(c.members, sizeof(*a->beliefs));
+	a->known = gn_alloc(c.members, sizeof(*a->known));
 	for (uint32_t i = 0; i < c.members; i++) {
-		m->beliefs[i].subject = i;
-		m->known[i] = !c.n_seeds && i != t->nodes[node].member;
+		a->beliefs[i].subject = i;
+		a->known[i] = !c.n_seeds && i != t->nodes[node].member;
 	}
 }
 
-static json_t *describe(const struct members *m, const struct gn_belief *b, const char *name_key)
+static const char *member_name(const struct gn_topology *t, uint32_t member)
 {
-	return json_pack("{s:s, s:s, s:I}", name_key,
-			 m->topology->nodes[m->topology->gossip.members[b->subject]].name, "state",
+	return member < t->gossip.n_members ? t->nodes[t->gossip.members[member]].name : "";
+}
+
+static json_t *describe(const struct gn_topology *t, const struct gn_belief *b, const char *name_key)
+{
+	return json_pack("{s:s, s:s, s:I}", name_key, member_name(t, b->subject), "state",
 			 gn_state_name(b->state), "incarnation", (json_int_t)b->incarnation);
-}
-
-/* Update the membership table with the change @b in one member's state, as reported by the node's gossip
- * process. Return: the JSON notification to send to subscribed API clients, or NULL if there is none. */
-static json_t *members_update(struct members *m, const struct gn_belief *b)
-{
-	if (!m->beliefs || b->subject >= m->topology->gossip.n_members)
-		return NULL;
-	m->beliefs[b->subject] = *b;
-	m->known[b->subject] = true;
-	json_t *line = describe(m, b, "member");
-
-	json_object_set_new(line, "why", json_string(gn_reason_name(b->why)));
-	return line;
-}
-
-/* Return a JSON array of all cluster members that the node's gossip process knows about. */
-static json_t *members_list(const struct members *m)
-{
-	json_t *list = json_array();
-
-	for (uint32_t i = 0; i < m->topology->gossip.n_members; i++)
-		if (m->known[i])
-			json_array_append_new(list, describe(m, &m->beliefs[i], "name"));
-	return list;
 }
 
 /* ---- requests to a service, which the program reports ---- */
@@ -138,31 +127,13 @@ static int record_request(struct gn_supervisor *s, const json_t *report, struct 
 		       : gn_fail(err, -ENOBUFS, "the node's log buffer is full");
 }
 
-#define NO_GOSSIP "no gossip process runs in this node; add the node to gossip.on"
-
-enum { BATCH_MAX = 32 };	       /* IPC messages handled per turn of the event loop */
-#define CONNECT_INTERVAL (2 * GN_MSEC) /* for polling until the gossip process listens */
-
-struct gn_program_api {
-	struct gn_supervisor *supervisor;
-	void (*on_ready)(struct gn_supervisor *s);
-	struct gn_descriptor listener; /* the listening Unix socket */
-	struct gn_descriptor ipc;      /* socket to the gossip process; fd is -1 if there is none */
-	uint32_t dropped;
-	struct gn_timer connect_timer;
-	struct members members;
-	struct gn_api_clients clients;
-};
-
 /* ---- replies ---- */
 
 /* Build an error reply. The fallback text is for messages that are not valid UTF-8, such as truncated
  * ones. */
 static json_t *error_reply(const char *why)
 {
-	json_t *answer = json_pack("{s:s}", "error", why);
-
-	return answer ? answer : json_pack("{s:s}", "error", "the request failed");
+	return json_pack("{s:s}", "error", why) ?: json_pack("{s:s}", "error", "the request failed");
 }
 
 static json_t *ok_reply(void)
@@ -170,17 +141,9 @@ static json_t *ok_reply(void)
 	return json_pack("{s:b}", "ok", 1);
 }
 
-static const char *member_name(const struct gn_topology *t, uint32_t member)
-{
-	return member < t->gossip.n_members ? t->nodes[t->gossip.members[member]].name : "";
-}
-
 static json_t *event_name(uint32_t event)
 {
-	char name[32];
-
-	snprintf(name, sizeof(name), GN_EVENT_NAME "%u", event + 1);
-	return json_string(name);
+	return json_sprintf(GN_EVENT_NAME "%u", event + 1);
 }
 
 /* ---- request handlers: each receives the value of its key and the whole request ---- */
@@ -296,9 +259,9 @@ static json_t *check_membership(const struct gn_program_api *a)
 {
 	if (a->ipc.fd < 0)
 		return error_reply(NO_GOSSIP);
-	return a->members.beliefs ? NULL
-				  : error_reply("this protocol has no membership table; see "
-						"gossipnet-gossip(5) for the protocols that do");
+	return a->beliefs ? NULL
+			  : error_reply("this protocol has no membership table; see "
+					"gossipnet-gossip(5) for the protocols that do");
 }
 
 static json_t *list_members(struct gn_program_api *a, const json_t *value GN_UNUSED,
@@ -306,7 +269,14 @@ static json_t *list_members(struct gn_program_api *a, const json_t *value GN_UNU
 {
 	json_t *refused = check_membership(a);
 
-	return refused ? refused : json_pack("{s:o}", "members", members_list(&a->members));
+	if (refused)
+		return refused;
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < a->supervisor->t->gossip.n_members; i++)
+		if (a->known[i])
+			json_array_append_new(list, describe(a->supervisor->t, &a->beliefs[i], "name"));
+	return json_pack("{s:o}", "members", list);
 }
 
 /* Log the @value of a metric that the node's program reported. The metric's @name has at most
@@ -464,9 +434,8 @@ static void on_line(void *context, struct gn_api_client *c, const char *line, si
 		json_object_set(reply, "id", json_object_get(request, "id"));
 	gn_api_send(c, reply);
 	if (json_object_get(request, "subscribe") && json_object_get(reply, "ok"))
-		gn_api_subscribe(&a->clients, c,
-				 is_members_topic(json_object_get(request, "subscribe")) ? GN_API_MEMBERS
-											 : GN_API_EVENTS);
+		gn_api_subscribe(c, is_members_topic(json_object_get(request, "subscribe")) ? GN_API_MEMBERS
+											    : GN_API_EVENTS);
 	json_decref(reply);
 	json_decref(request);
 }
@@ -537,8 +506,13 @@ static void notify_beliefs(struct gn_program_api *a, const struct gn_ipc_message
 
 	for (size_t at = 0; at + sizeof(b) <= n; at += sizeof(b)) {
 		memcpy(&b, data + at, sizeof(b));
-		json_t *line = members_update(&a->members, &b);
+		if (!a->beliefs || b.subject >= a->supervisor->t->gossip.n_members)
+			continue;
+		a->beliefs[b.subject] = b;
+		a->known[b.subject] = true;
+		json_t *line = describe(a->supervisor->t, &b, "member");
 
+		json_object_set_new(line, "why", json_string(gn_reason_name(b.why)));
 		json_object_set_new(line, "t_ns", json_integer(t));
 		gn_api_broadcast(&a->clients, GN_API_MEMBERS, line, false);
 		json_decref(line);
@@ -612,7 +586,7 @@ int gn_program_api_open(struct gn_supervisor *s, void (*on_ready)(struct gn_supe
 	a->connect_timer = (struct gn_timer){ .on_expire = on_connect_timer, .context = a };
 	if (a->listener.fd < 0)
 		return a->listener.fd;
-	members_init(&a->members, s->t, s->job->node);
+	members_init(a, s->t, s->job->node);
 	if (gn_descriptor_watch(&s->loop, &a->listener, EPOLLIN) < 0 ||
 	    (gossips && gn_descriptor_watch(&s->loop, &a->ipc, EPOLLIN) < 0))
 		return gn_fail(err, -ENOMEM, "cannot add the node API sockets to the event loop");

@@ -70,10 +70,10 @@ void gn_api_broadcast(struct gn_api_clients *all, enum gn_api_topic what, const 
 			gn_api_send_text(&all->clients[i], text, n);
 }
 
-void gn_api_subscribe(struct gn_api_clients *all, struct gn_api_client *c, enum gn_api_topic what)
+void gn_api_subscribe(struct gn_api_client *c, enum gn_api_topic what)
 {
-	if (what == GN_API_EVENTS && !(c->topics & what) && all->history.n)
-		gn_api_send_text(c, all->history.text, all->history.n);
+	if (what == GN_API_EVENTS && !(c->topics & what) && c->all->history.n)
+		gn_api_send_text(c, c->all->history.text, c->all->history.n);
 	if (c->in_use)
 		c->topics |= what;
 }
@@ -126,13 +126,7 @@ void gn_api_accept(struct gn_api_clients *all, int listener)
 		c = all->clients[i].in_use ? NULL : &all->clients[i];
 	if (fd < 0 || !c)
 		return;
-	c->all = all;
-	c->in_use = true;
-	c->number = ++all->n_accepted;
-	c->input_closed = c->output_closed = false;
-	c->topics = 0;
-	c->waiting = 0;
-	c->n = 0;
+	*c = (struct gn_api_client){ .all = all, .number = ++all->n_accepted, .in_use = true };
 	c->d = (struct gn_descriptor){ .fd = gn_steal_fd(&fd), .on_ready = on_client, .context = c };
 	if (gn_descriptor_watch(all->loop, &c->d, EPOLLIN) < 0)
 		drop(c);

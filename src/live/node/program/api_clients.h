@@ -43,9 +43,8 @@ struct gn_api_clients {
  * are already GN_API_CLIENTS clients. */
 void gn_api_accept(struct gn_api_clients *all, int listener);
 
-/* Send the @n bytes of @text, which end with a newline, to one client of the node API.
- *
- * Queue @text. Replayed events do not count toward the client's limit of unread bytes. */
+/* Send the @n bytes of @text, which end with a newline, to one client of the node API. Replayed events do not
+ * count toward the client's limit of unread bytes. */
 void gn_api_send_text(struct gn_api_client *c, const char *text, size_t n);
 
 /* Send the JSON value @line to one client of the node API, as a line of text. */
@@ -55,4 +54,4 @@ void gn_api_send(struct gn_api_client *c, const json_t *line);
  * With @keep, also store the value so that it is replayed to later subscribers. */
 void gn_api_broadcast(struct gn_api_clients *all, enum gn_api_topic what, const json_t *line, bool keep);
 
-void gn_api_subscribe(struct gn_api_clients *all, struct gn_api_client *c, enum gn_api_topic what);
+void gn_api_subscribe(struct gn_api_client *c, enum gn_api_topic what);

@@ -102,8 +102,7 @@ static bool check(struct gn_follower *f, bool thorough)
 
 	if (!replaced)
 		return changed;
-	gn_close_p(&f->fd);
-	f->fd = -1;
+	close(gn_steal_fd(&f->fd));
 	rewind_file(f);
 	read_changes(f, true);
 	return true;

@@ -61,24 +61,23 @@ static bool is_late(const struct gn_supervisor *s, gn_time t)
 	return ended && t > ended;
 }
 
+/* Return whether the topology has this node publish @event. */
+static bool is_own(const struct gn_supervisor *s, uint32_t event)
+{
+	return event < s->t->n_events && s->t->events[event].node == s->job->node;
+}
+
 /* Return whether this node published @event with a command, and its program has yet to report the event. */
 static bool awaits_own_report(const struct gn_supervisor *s, uint32_t event)
 {
-	return event < s->t->n_events && s->t->events[event].node == s->job->node && !s->maelstrom &&
-	       !s->t->events[event].scripted && !has_noticed(s, event, GN_NOTICE_ORIGIN_REPORTED);
-}
-
-/* Return whether this node's program publishes @event by itself, so that its first report is the publication.
- */
-static bool is_scripted_here(const struct gn_supervisor *s, uint32_t event)
-{
-	return event < s->t->n_events && s->t->events[event].node == s->job->node &&
-	       s->t->events[event].scripted;
+	return is_own(s, event) && !s->maelstrom && !s->t->events[event].scripted &&
+	       !has_noticed(s, event, GN_NOTICE_ORIGIN_REPORTED);
 }
 
 bool gn_supervisor_record_arrival(struct gn_supervisor *s, uint32_t event, gn_time t, uint32_t hop)
 {
-	if (is_scripted_here(s, event))
+	/* If the program publishes the event by itself, its first report is the publication. */
+	if (is_own(s, event) && s->t->events[event].scripted)
 		hop = 0;
 	const struct gn_record r = { .type = GN_RECORD_ARRIVAL,
 				     .t = t,
@@ -205,7 +204,8 @@ static void on_event(struct gn_timer *timer)
 		if (s->maelstrom)
 			gn_maelstrom_broadcast(s->maelstrom, s->next);
 		else
-			s->publishers[s->next] = gn_supervisor_spawn(s, s->t->events[s->next].command, name);
+			s->publishers[s->next] =
+				gn_supervisor_spawn(s, s->t->events[s->next].command, GN_STDIO_NULL, name);
 	} else {
 		gn_supervisor_log(s, "cannot publish %s: the program is not running", name);
 	}

@@ -91,18 +91,15 @@ static uint32_t member_of(const struct gn_maelstrom *m, const char *dest)
 
 /* ---- to the program ---- */
 
-static void write_input(struct gn_maelstrom *m)
+static void write_input(struct gn_descriptor *input)
 {
-	if (m->input.fd < 0)
-		return;
-	if (gn_buffer_write(&m->unread, m->input.fd) < 0)
-		m->unread.n = 0; /* the program has closed its input */
-	gn_descriptor_watch(&m->supervisor->loop, &m->input, m->unread.n ? EPOLLOUT : 0);
-}
+	struct gn_maelstrom *m = input->context;
 
-static void on_input(struct gn_descriptor *d)
-{
-	write_input(d->context);
+	if (input->fd < 0)
+		return;
+	if (gn_buffer_write(&m->unread, input->fd) < 0)
+		m->unread.n = 0; /* the program has closed its input */
+	gn_descriptor_watch(&m->supervisor->loop, input, m->unread.n ? EPOLLOUT : 0);
 }
 
 /* Queue a message for the program, and append a newline. */
@@ -112,7 +109,7 @@ static void queue_line(struct gn_maelstrom *m, const char *text, size_t n)
 	    !gn_buffer_add(&m->unread, "\n", 1, UNREAD_MAX))
 		atomic_fetch_add_explicit(&m->supervisor->own.slice->counters.messages_lost, 1,
 					  memory_order_relaxed);
-	write_input(m);
+	write_input(&m->input);
 }
 
 /* Queue the message @text and free it. */
@@ -149,7 +146,7 @@ static void complete_request(struct pending *a, struct gn_json_span body)
 	const struct pending before = *a;
 
 	a->id = 0;
-	if (before.id)
+	if (before.id && before.on_reply)
 		before.on_reply(before.context, body);
 }
 
@@ -233,10 +230,6 @@ static void on_read_time(struct gn_timer *timer)
 	gn_timer_set(&m->supervisor->loop, timer, gn_now() + READ_INTERVAL);
 }
 
-static void on_broadcast(void *context GN_UNUSED, struct gn_json_span body GN_UNUSED)
-{
-}
-
 static void send_topology(struct gn_maelstrom *m);
 
 /* If the topology file has no events, send the topology message only once an event has been published. */
@@ -251,7 +244,7 @@ static void complete_topology(struct gn_maelstrom *m)
 void gn_maelstrom_broadcast(struct gn_maelstrom *m, uint32_t event)
 {
 	complete_topology(m);
-	request(m, json_pack("{s:s, s:i}", "type", "broadcast", "message", (int)event + 1), on_broadcast, m);
+	request(m, json_pack("{s:s, s:i}", "type", "broadcast", "message", (int)event + 1), NULL, NULL);
 }
 
 /* ---- initialization ---- */
@@ -341,12 +334,9 @@ static void handle_reply(struct gn_maelstrom *m, struct gn_json_span body)
 {
 	const uint64_t id = gn_json_span_natural(gn_json_span_member(body, "in_reply_to"));
 
-	for (size_t i = 0; id && i < PENDING_MAX; i++) {
-		if (m->pending[i].id != id)
-			continue;
-		complete_request(&m->pending[i], body);
-		return;
-	}
+	for (size_t i = 0; id && i < PENDING_MAX; i++)
+		if (m->pending[i].id == id)
+			complete_request(&m->pending[i], body);
 }
 
 /* Report a message to a node that does not exist. If the message is a request, reply with an error. */
@@ -450,7 +440,7 @@ int gn_maelstrom_open(struct gn_supervisor *s, struct gn_maelstrom **ret, struct
 
 	m->supervisor = s;
 	m->peer_socket = (struct gn_descriptor){ .fd = s->messages, .on_ready = on_message, .context = m };
-	m->input = (struct gn_descriptor){ .fd = -1, .on_ready = on_input, .context = m };
+	m->input = (struct gn_descriptor){ .fd = -1, .on_ready = write_input, .context = m };
 	m->read = (struct gn_timer){ .on_expire = on_read_time, .context = m };
 	m->names_are_ids = true;
 	for (uint32_t i = 0; i < s->t->gossip.n_members; i++)

@@ -67,19 +67,18 @@ static int open_all(struct gn_program_common *c, struct gn_err *err)
 /* Commands and ping checks need the nodes' directories too, so this state also exists without programs. */
 static int open_common(const struct gn_process_setting *s, void **ret, struct gn_err *err)
 {
-	struct gn_program_common *c;
-	int r;
-
 	if (!gn_needs_node_dirs(s->topology))
 		return 0;
-	c = gn_alloc(1, sizeof(*c));
+	struct gn_program_common *c = gn_alloc(1, sizeof(*c));
+
 	*c = (struct gn_program_common){ .setting = *s,
 					 .hosts = -1,
 					 .begun = { -1, -1 },
 					 .progress = { -1, -1 },
 					 .doorbell = -1,
 					 .parent = -1 };
-	r = open_all(c, err);
+	const int r = open_all(c, err);
+
 	if (r == 0)
 		*ret = c;
 	else

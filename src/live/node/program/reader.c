@@ -101,23 +101,14 @@ static int open_pipes(struct gn_supervisor *s, struct gn_err *err)
 	return 0;
 }
 
-static int open_patterns(struct gn_supervisor *s, struct gn_err *err)
-{
-	int r = s->program->informed && *s->program->informed
-			? gn_pattern_new(s->program->informed, &s->informed, err)
-			: 0;
-
-	if (r == 0 && s->program->ready.output)
-		r = gn_pattern_new(s->program->ready.output, &s->ready, err);
-	return r;
-}
-
 int gn_supervisor_open_output(struct gn_supervisor *s, struct gn_err *err)
 {
 	int r = open_pipes(s, err);
 
-	if (r == 0)
-		r = open_patterns(s, err);
+	if (r == 0 && s->program->informed && *s->program->informed)
+		r = gn_pattern_new(s->program->informed, &s->informed, err);
+	if (r == 0 && s->program->ready.output)
+		r = gn_pattern_new(s->program->ready.output, &s->ready, err);
 	if (r == 0 && s->program->informed_file)
 		r = gn_follower_open(&s->file, s->program->informed_file, &s->loop, &s->lines[FILE_LINES],
 				     err);

@@ -57,34 +57,17 @@ void gn_supervisor_fail(struct gn_supervisor *s, const char *fmt, ...)
 
 /* ---- starting and stopping ---- */
 
-static pid_t spawn(struct gn_supervisor *s, gn_strv argv, const int stdio[3], const char *event)
+pid_t gn_supervisor_spawn(struct gn_supervisor *s, gn_strv words, int input, const char *event)
 {
-	const pid_t pid = gn_sandbox_spawn(s->t, s->job->node, argv, stdio, event);
+	const int stdio[] = { input, s->ends[0], s->ends[1] };
+
+	gn_mark_probes(false);
+	const pid_t pid = gn_sandbox_spawn(s->t, s->job->node, words, stdio, event);
 
 	if (pid < 0)
 		gn_supervisor_log(s, "cannot start a process: %s", strerror(-pid));
-	return GN_MAX(pid, 0);
-}
-
-/* Start a process whose resources count as the program's. */
-static pid_t spawn_counted(struct gn_supervisor *s, gn_strv argv, int input, const char *event)
-{
-	gn_mark_probes(false);
-	const pid_t pid = spawn(s, argv, (const int[]){ input, s->ends[0], s->ends[1] }, event);
-
 	gn_mark_probes(true);
-	return pid;
-}
-
-/* Start the node's program with the standard input @input. Return: the PID, or 0 on failure. */
-static pid_t spawn_program(struct gn_supervisor *s, int input)
-{
-	return spawn_counted(s, s->program->command, input, NULL);
-}
-
-pid_t gn_supervisor_spawn(struct gn_supervisor *s, gn_strv words, const char *event)
-{
-	return spawn_counted(s, words, GN_STDIO_NULL, event);
+	return GN_MAX(pid, 0);
 }
 
 bool gn_supervisor_defer_if_paused(struct gn_supervisor *s, struct gn_timer *timer)
@@ -104,7 +87,7 @@ static void start_program(struct gn_supervisor *s)
 	if (!s->own.slice->counters.started_at)
 		s->own.slice->counters.started_at = s->started_at;
 	gn_state_watchers_start(s);
-	s->pid = spawn_program(s, ends[0] < 0 ? GN_STDIO_NULL : ends[0]);
+	s->pid = gn_supervisor_spawn(s, s->program->command, ends[0] < 0 ? GN_STDIO_NULL : ends[0], NULL);
 	gn_close_p(&ends[0]);
 	if (s->pid && s->maelstrom)
 		gn_maelstrom_begin(s->maelstrom, ends[1]);
@@ -325,8 +308,7 @@ static void on_stop_timeout(struct gn_timer *timer)
 static bool is_complete(const struct gn_supervisor *s)
 {
 	return atomic_load_explicit(&s->own.control->quiet, memory_order_relaxed) &&
-	       gn_now() >=
-		       atomic_load_explicit(&s->own.control->start, memory_order_relaxed) + s->t->duration;
+	       gn_now() >= gn_supervisor_start_time(s) + s->t->duration;
 }
 
 /* Send the stop signal. Return: false if no process is left. */

@@ -94,9 +94,9 @@ void gn_supervisor_fail(struct gn_supervisor *s, const char *fmt, ...) GN_PRINTF
  * the node is paused, in which case the caller should skip the timer's work. */
 bool gn_supervisor_defer_if_paused(struct gn_supervisor *s, struct gn_timer *timer);
 
-/* Start the command line @words with the node's environment variables. @event is the name of the event that
- * the command publishes, or NULL. Return: the PID, or 0 on failure. */
-pid_t gn_supervisor_spawn(struct gn_supervisor *s, gn_strv words, const char *event);
+/* Start the command line @words with the standard input @input. Its resources count as the program's. @event
+ * is the name of the event that the command publishes, or NULL. Return: the PID, or 0 on failure. */
+pid_t gn_supervisor_spawn(struct gn_supervisor *s, gn_strv words, int input, const char *event);
 
 /* ---- sampling.c ---- */
 
