@@ -19,11 +19,6 @@ struct mount_points {
 	size_t n, cap;
 };
 
-static bool is_used(const struct gn_topology *t)
-{
-	return gn_has_programs(t);
-}
-
 static void watch(struct mount_points *m, const char *path)
 {
 	for (size_t i = 0; i < m->n; i++)
@@ -75,7 +70,7 @@ static void destroy(struct gn_feature *f)
 }
 
 const struct gn_feature_type gn_feature_mount_points = {
-	.is_used = is_used,
+	.is_used = gn_has_programs,
 	.create = create,
 	.save = save,
 	.destroy = destroy,

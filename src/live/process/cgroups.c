@@ -30,13 +30,8 @@ enum {
  * suffix. */
 #define HELD_SUFFIX ".run"
 
-/* The controller for each kind of limit. */
-static const struct kind {
-	const char *controller;
-	const char *enable; /* text for cgroup.subtree_control */
-} kinds[GN_CGROUP_KINDS] = {
-	[GN_CGROUP_CPU] = { "cpu", "+cpu" },
-	[GN_CGROUP_MEMORY] = { "memory", "+memory" },
+static const char *const controllers[GN_CGROUP_KINDS] = {
+	[GN_CGROUP_CPU] = "cpu", [GN_CGROUP_MEMORY] = "memory"
 };
 
 struct hierarchy {
@@ -118,9 +113,9 @@ static void remove_all(const void *cgroups)
  * @mount. For an ordinary user, that is the subtree that the service manager has delegated. The process's own
  * cgroup does not qualify, because in version 2 a cgroup with processes cannot limit its children.
  */
-static char *highest_writable(const char *mount, const char *controller)
+static char *highest_writable(const char *mount, const char *controller, int version)
 {
-	GN_CLEANUP(gn_free_p) char *own = gn_cgroup_own_dir(mount, controller);
+	GN_CLEANUP(gn_free_p) char *own = gn_cgroup_own_dir(mount, controller, version);
 
 	for (char *end = own ? own + strlen(mount) : NULL; end && *end; end = strchr(end + 1, '/')) {
 		GN_CLEANUP(gn_free_p) char *dir = gn_strndup(own, (size_t)(end - own));
@@ -135,10 +130,9 @@ static char *highest_writable(const char *mount, const char *controller)
 /* Return the directory in which this user's runs create their cgroups for a kind of limit, or NULL. */
 static char *parent_of_runs(enum gn_cgroup_kind kind, int *ret_version)
 {
-	const char *controller = kinds[kind].controller;
-	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount(controller, ret_version);
+	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount(controllers[kind], ret_version);
 
-	return mount ? highest_writable(mount, *ret_version == 1 ? controller : "") : NULL;
+	return mount ? highest_writable(mount, controllers[kind], *ret_version) : NULL;
 }
 
 void gn_cgroups_remove_abandoned(void)
@@ -222,8 +216,8 @@ static int vacate(const char *dir)
 	    !(gn_cgroup_has_word(dir, "cgroup.procs", "1") ||
 	      gn_cgroup_has_word(dir, "init/cgroup.procs", "1")))
 		return -EBUSY;
-	for (int tries = 0; n > 0 && tries < REMOVE_TRIES;
-	     tries++) { /* processes may be forking or exiting */
+	/* Processes may be forking or exiting. */
+	for (int tries = 0; n > 0 && tries < REMOVE_TRIES; tries++) {
 		poll(NULL, 0, tries > 1 ? 20 : 0);
 		n = move_to_leaf(dir);
 	}
@@ -231,9 +225,9 @@ static int vacate(const char *dir)
 }
 
 /* In version 2, every ancestor must enable the controller for its children. */
-static int enable(const struct hierarchy *h, const struct kind *kind)
+static int enable(const struct hierarchy *h, const char *controller)
 {
-	GN_CLEANUP(gn_free_p) char *parent = gn_strdup(h->base);
+	GN_CLEANUP(gn_free_p) char *parent = gn_strdup(h->base), *text = gn_format("+%s", controller);
 
 	if (h->version == 1)
 		return 0;
@@ -242,8 +236,8 @@ static int enable(const struct hierarchy *h, const struct kind *kind)
 
 	if (r < 0)
 		return r;
-	write_file(parent, "cgroup.subtree_control", kind->enable); /* it may already be enabled */
-	return write_file(h->base, "cgroup.subtree_control", kind->enable);
+	write_file(parent, "cgroup.subtree_control", text); /* it may already be enabled */
+	return write_file(h->base, "cgroup.subtree_control", text);
 }
 
 #define IN_GUEST " with --kernel uml if no node is a container"
@@ -276,7 +270,7 @@ static int create_base(struct hierarchy *h)
 static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err *err)
 {
 	struct hierarchy *h = &c->of[kind];
-	const char *what = kinds[kind].controller;
+	const char *what = controllers[kind];
 
 	if (h->ready)
 		return 0;
@@ -293,7 +287,7 @@ static int prepare(struct gn_cgroups *c, enum gn_cgroup_kind kind, struct gn_err
 		return r;
 	r = create_base(h);
 	if (r == 0)
-		r = enable(h, &kinds[kind]);
+		r = enable(h, what);
 	if (r < 0 && *c->no_scope.text)
 		return gn_fail(err, r, "a %s limit needs a cgroup, which systemd has not delegated (%s)%s",
 			       what, c->no_scope.text, remedy_for(r));
@@ -342,10 +336,10 @@ bool gn_cgroups_skips(const struct gn_cgroups *c, const struct gn_action *a)
 	return a->optional && *c->of[kind_of(a)].failure.text;
 }
 
-struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c)
+void gn_cgroups_free(struct gn_cgroups *c)
 {
 	if (!c)
-		return NULL;
+		return;
 	if (c->cleaner.pid)
 		remove_all(c);
 	gn_cleaner_dismiss(&c->cleaner);
@@ -355,7 +349,6 @@ struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c)
 	}
 	free(c->at_zero);
 	free(c);
-	return NULL;
 }
 
 int gn_cgroups_check(const struct gn_topology *t, bool warns, struct gn_err *err)
@@ -366,7 +359,7 @@ int gn_cgroups_check(const struct gn_topology *t, bool warns, struct gn_err *err
 	for (int k = 0; warns && r == 0 && k < GN_CGROUP_KINDS; k++)
 		if (*probe->of[k].failure.text)
 			gn_log(GN_LOG_WARNING, "the containers run without their %s limits: %s",
-			       kinds[k].controller, probe->of[k].failure.text);
+			       controllers[k], probe->of[k].failure.text);
 	gn_cgroups_free(probe);
 	return r;
 }
@@ -443,7 +436,7 @@ int gn_cgroups_limit(struct gn_cgroups *c, enum gn_cgroup_kind kind, const char 
 	if (r == 0 && pid)
 		r = join(dir, pid);
 	return r < 0 && r != -ESRCH ? gn_fail(err, r, "node %s: cannot set the %s limit in %s: %s", node,
-					      kinds[kind].controller, dir, strerror(-r))
+					      controllers[kind], dir, strerror(-r))
 				    : 0;
 }
 

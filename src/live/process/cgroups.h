@@ -20,7 +20,7 @@ void gn_cgroups_remove_abandoned(void);
 /* Find the cgroup mounts. No cgroup is created yet. */
 struct gn_cgroups *gn_cgroups_new(void);
 /* Remove all cgroups of the run. Their processes must have exited. */
-struct gn_cgroups *gn_cgroups_free(struct gn_cgroups *c);
+void gn_cgroups_free(struct gn_cgroups *c);
 
 /* Create the cgroups for the CPU and memory limits that the topology's schedule will set on nodes, and set
  * the limits of containers at once. In a login session, this moves the caller into a scope (scope.h).
@@ -87,5 +87,5 @@ gn_dur gn_cgroups_own_throttled(void);
 uint64_t gn_cgroup_read_number(const char *dir, const char *file, const char *key, uint64_t fallback);
 bool gn_cgroup_has_word(const char *dir, const char *file, const char *word);
 char *gn_cgroup_find_mount(const char *controller, int *ret_version);
-char *gn_cgroup_own_dir(const char *mount, const char *controller);
+char *gn_cgroup_own_dir(const char *mount, const char *controller, int version);
 gn_dur gn_cgroup_read_throttled(const char *dir, int version);

@@ -225,10 +225,10 @@ void gn_command_runners_abort(struct gn_command_runners *runners)
 			kill(runners->of[v].pid, SIGUSR1);
 }
 
-struct gn_command_runners *gn_command_runners_free(struct gn_command_runners *runners)
+void gn_command_runners_free(struct gn_command_runners *runners)
 {
 	if (!runners)
-		return NULL;
+		return;
 	for (uint32_t v = 0; v < runners->t->n_nodes; v++)
 		if (runners->of[v].pid)
 			kill(runners->of[v].pid, SIGKILL);
@@ -242,5 +242,4 @@ struct gn_command_runners *gn_command_runners_free(struct gn_command_runners *ru
 	gn_command_server_free(runners->server);
 	gn_close_p(&runners->epoll);
 	free(runners);
-	return NULL;
 }

@@ -30,7 +30,7 @@ int gn_command_runners_use_agents(struct gn_command_runners *runners, struct gn_
 				  struct gn_err *err);
 
 /* Kill the runners and all processes that they started. */
-struct gn_command_runners *gn_command_runners_free(struct gn_command_runners *runners);
+void gn_command_runners_free(struct gn_command_runners *runners);
 
 /* Return a file descriptor that is readable when gn_command_runners_read() has a report. */
 int gn_command_runners_fd(const struct gn_command_runners *runners);

@@ -60,17 +60,18 @@ static bool is_listed(char *list, const char *name)
 	return false;
 }
 
-/* Return this process's cgroup directory below @mount. Lines have the form "NUMBER:CONTROLLERS:PATH";
- * version 2 lists no controllers. */
-char *gn_cgroup_own_dir(const char *mount, const char *controller)
+/* Return this process's cgroup directory below @mount, which may be NULL. Lines have the form
+ * "NUMBER:CONTROLLERS:PATH"; version 2 lists no controllers. */
+char *gn_cgroup_own_dir(const char *mount, const char *controller, int version)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *f = fopen("/proc/self/cgroup", "re");
+	GN_CLEANUP(gn_fclose_p) FILE *f = mount ? fopen("/proc/self/cgroup", "re") : NULL;
+	const char *listed = version == 1 ? controller : "";
 	char line[PATH_MAX], *found = NULL;
 
 	while (f && !found && fgets(line, sizeof(line), f)) {
 		char *rest = line;
 
-		if (strsep(&rest, ":") && is_listed(strsep(&rest, ":"), controller) && rest)
+		if (strsep(&rest, ":") && is_listed(strsep(&rest, ":"), listed) && rest)
 			found = gn_format("%s%s", mount, strcmp(rest, "/\n") ? strsep(&rest, "\n") : "");
 	}
 	return found;
@@ -83,7 +84,7 @@ static uint64_t least_left(const char *controller, const char *const limit[2], c
 	int version = 0;
 	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount(controller, &version);
 	GN_CLEANUP(gn_free_p)
-	char *dir = mount ? gn_cgroup_own_dir(mount, version == 1 ? controller : "") : NULL;
+	char *dir = gn_cgroup_own_dir(mount, controller, version);
 	uint64_t least = UINT64_MAX;
 
 	for (; dir && strlen(dir) >= strlen(mount); *strrchr(dir, '/') = '\0') {
@@ -112,7 +113,7 @@ static uint64_t count_own(const char *controller, const char *file, const char *
 	int version = 0;
 	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount(controller, &version);
 	GN_CLEANUP(gn_free_p)
-	char *own = mount ? gn_cgroup_own_dir(mount, version == 1 ? controller : "") : NULL;
+	char *own = gn_cgroup_own_dir(mount, controller, version);
 	const char *dir = own && access(own, F_OK) ? mount : own;
 
 	return dir ? gn_cgroup_read_number(dir, file, key, gn_cgroup_read_number(dir, older_file, key, 0))
@@ -132,7 +133,7 @@ uint64_t gn_cgroups_own_cpus(void)
 {
 	int version = 0;
 	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount("cpu", &version);
-	GN_CLEANUP(gn_free_p) char *dir = mount ? gn_cgroup_own_dir(mount, version == 1 ? "cpu" : "") : NULL;
+	GN_CLEANUP(gn_free_p) char *dir = gn_cgroup_own_dir(mount, "cpu", version);
 	uint64_t least = UINT64_MAX;
 
 	for (; dir && strlen(dir) >= strlen(mount); *strrchr(dir, '/') = '\0') {
@@ -157,7 +158,7 @@ gn_dur gn_cgroups_own_throttled(void)
 {
 	int version = 0;
 	GN_CLEANUP(gn_free_p) char *mount = gn_cgroup_find_mount("cpu", &version);
-	GN_CLEANUP(gn_free_p) char *dir = mount ? gn_cgroup_own_dir(mount, version == 1 ? "cpu" : "") : NULL;
+	GN_CLEANUP(gn_free_p) char *dir = gn_cgroup_own_dir(mount, "cpu", version);
 	gn_dur sum = 0;
 
 	for (; dir && strlen(dir) >= strlen(mount); *strrchr(dir, '/') = '\0')

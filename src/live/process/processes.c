@@ -32,15 +32,20 @@ static void join_group(void *nodes, pid_t pid)
 	n->group = getpgid(pid);
 }
 
-/* The init process of a PID namespace receives only signals that it handles or blocks, so block them from
- * the start. */
-static pid_t clone_process(const struct gn_process_type *type, unsigned long flags)
+/* Fork the process @p, which runs @job. The init process of a PID namespace receives only signals that it
+ * handles or blocks, so block them from the start. Return: the PID, or a negative errno. */
+static pid_t clone_process(const struct gn_nodes *n, const struct gn_node_process *p,
+			   const struct gn_node_job *job, unsigned long flags)
 {
 	const struct gn_spawn_options o = { .name = "a node process",
-					    .clone_flags = flags | (type->own_pids ? CLONE_NEWPID : 0),
-					    .block_signals = type->own_pids };
+					    .clone_flags = flags | (p->type->own_pids ? CLONE_NEWPID : 0),
+					    .block_signals = p->type->own_pids };
+	const pid_t pid = gn_spawn(&o, NULL);
 
-	return gn_spawn(&o, NULL);
+	if (pid)
+		return pid;
+	gn_cgroups_join_early(n->cgroups, &n->topology->nodes[job->node]);
+	_exit(p->type->run(p->common, job));
 }
 
 static int cannot_fork(const struct gn_nodes *n, uint32_t node, int code, struct gn_err *err)
@@ -64,14 +69,10 @@ static pid_t fork_process(struct gn_nodes *n, uint32_t node, const struct gn_nod
 		.standby = standby,
 		.restarted_at = p->restarted,
 	};
-	const pid_t pid = clone_process(p->type, 0);
+	const pid_t pid = clone_process(n, p, &job, 0);
 
 	if (pid < 0)
 		return cannot_fork(n, node, pid, err);
-	if (pid == 0) {
-		gn_cgroups_join_early(n->cgroups, &n->topology->nodes[node]);
-		_exit(p->type->run(p->common, &job));
-	}
 	join_group(n, pid);
 	return pid;
 }
@@ -345,13 +346,7 @@ static pid_t start(const struct gn_nodes *n, size_t type, struct gn_node_job job
 
 	if (p->beside) /* the node's program waits for the gossip process and reports readiness for both */
 		job.ready_fd = -1;
-	const pid_t pid = job.netns < 0 ? -EMFILE : clone_process(p->type, CLONE_PARENT);
-
-	if (pid == 0) {
-		gn_cgroups_join_early(n->cgroups, &n->topology->nodes[job.node]);
-		_exit(p->type->run(p->common, &job));
-	}
-	return pid;
+	return job.netns < 0 ? -EMFILE : clone_process(n, p, &job, CLONE_PARENT);
 }
 
 static _Noreturn void serve(const struct gn_nodes *n, size_t type, int socket, struct gn_node_job job)
@@ -551,26 +546,19 @@ static uint64_t ring_capacity(const struct gn_topology *t)
 	return capacity;
 }
 
-static bool starts_later(const struct gn_nodes *n, uint32_t node)
-{
-	const struct gn_program *program = n->topology->nodes[node].program;
-
-	return program && program->delayed_start;
-}
-
 /* Add a process of this type to @node, as its second process if it already has one. */
 static void add_process(struct gn_nodes *n, uint32_t node, const struct gn_process_type *type, void *common)
 {
 	struct gn_node_process *first = &n->processes[node], *p = first;
-	const struct gn_gossip *g = &n->topology->gossip;
+	const struct gn_node *planned = &n->topology->nodes[node];
 
 	if (first->type)
 		p = first->beside = &n->processes[n->topology->n_nodes + n->pairs++];
 	*p = (struct gn_node_process){
 		.type = type,
 		.common = common,
-		.member = type->own_pids == g->by_programs ? n->topology->nodes[node].member : GN_NONE,
-		.absent = starts_later(n, node),
+		.member = type->own_pids == n->topology->gossip.by_programs ? planned->member : GN_NONE,
+		.absent = planned->program && planned->program->delayed_start,
 		.is_shared = gn_gossip_pool_size_of(n->pool, node),
 		.mounts = -1,
 	};
@@ -639,10 +627,9 @@ void gn_nodes_go(struct gn_nodes *n, gn_time start)
 
 int gn_nodes_program_mntns(const struct gn_nodes *n, const char *name)
 {
-	struct gn_err err;
 	uint32_t node;
 
-	if (gn_node_find(n->topology, name, &node, &err) < 0 || !n->topology->nodes[node].program)
+	if (gn_node_find(n->topology, name, &node, NULL) < 0 || !n->topology->nodes[node].program)
 		return -1;
 	const struct gn_node_process *p = gn_nodes_program(n, node);
 	const int current = open_mounts(p->pid);
@@ -679,11 +666,11 @@ static void describe_death(const struct gn_nodes *n, uint32_t node, const struct
 	}
 	p->type->get_error(p->common, node, why, sizeof(why));
 	gn_make_printable(why);
-	if (p->type->own_pids && *why) {
+	if (p->type->own_pids && *why)
 		gn_fail(err, -ECHILD, "node %s: %s", name, why);
-		return;
-	}
-	gn_fail(err, -ECHILD, "node %s: its process exited unexpectedly%s%s", name, *why ? ": " : "", why);
+	else
+		gn_fail(err, -ECHILD, "node %s: its process exited unexpectedly%s%s", name, *why ? ": " : "",
+			why);
 }
 
 /* Forget @pid if it is a standby process. Its exit is no error: it was stopped, or the restart forks

@@ -246,8 +246,9 @@ static void read_packets(struct sampler *s, gn_time until)
 			.fd = !s->at_mark || is_before_mark(&s->rings[i]) ? s->rings[i].fd : -1,
 			.events = POLLIN,
 		};
-	ppoll(fds, s->n_rings + 1, &(struct timespec){ (time_t)(wait / GN_SEC), (long)(wait % GN_SEC) },
-	      NULL);
+	const struct timespec timeout = gn_timespec(wait);
+
+	ppoll(fds, s->n_rings + 1, &timeout, NULL);
 	if (fds[0].revents && read(fds[0].fd, &call, 1) <= 0)
 		_exit(EXIT_FAILURE);
 	for (struct gn_header_ring *r = s->rings; r < s->rings + s->n_rings; r++) {

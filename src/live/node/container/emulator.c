@@ -138,10 +138,9 @@ int gn_identity_call(size_t i)
 
 int gn_identity_set(pid_t pid, uid_t uid, gid_t gid)
 {
-	return prlimit(pid, RLIMIT_LOCKS, &(struct rlimit){ (rlim_t)uid << 32 | gid, RLIM_INFINITY }, NULL) <
-			       0
-		       ? -errno
-		       : 0;
+	const struct rlimit stored = { (rlim_t)uid << 32 | gid, RLIM_INFINITY };
+
+	return prlimit(pid, RLIMIT_LOCKS, &stored, NULL) < 0 ? -errno : 0;
 }
 
 static int64_t emulate(const struct seccomp_notif *n, const struct call *call)

@@ -197,8 +197,9 @@ static void send_request(struct gn_client *c, uint32_t number, gn_dur lateness)
 }
 
 /* Send the requests that are due before c->end, and arm c->next for the next one. */
-static void client_send_due(struct gn_client *c)
+static void send_due(struct gn_timer *timer)
 {
+	struct gn_client *c = timer->context;
 	gn_time at = planned(c, c->sent), now;
 
 	for (int i = 0; i < BURST_MAX && at < c->end && at <= (now = gn_now()); i++) {
@@ -207,11 +208,6 @@ static void client_send_due(struct gn_client *c)
 		at = planned(c, ++c->sent);
 	}
 	gn_timer_set(&c->loop, &c->next, at < c->end ? at : GN_NEVER);
-}
-
-static void on_due(struct gn_timer *timer)
-{
-	client_send_due(timer->context);
 }
 
 /* Raise the limit on open files as far as allowed, and return how many requests can be in flight. */
@@ -249,7 +245,7 @@ static int client_requests_open(struct gn_client *c, struct gn_err *err)
 		.plan = &c->plan->exchange, .reply_max = GN_REPLY_MAX, .on_done = on_done, .context = c
 	};
 
-	c->next = (struct gn_timer){ .on_expire = on_due, .context = c };
+	c->next = (struct gn_timer){ .on_expire = send_due, .context = c };
 	gn_client_order_targets(c);
 	c->in_flight_max = in_flight_limit(c->plan->exchange.kind);
 	for (uint32_t f = 0; f < GN_WORKLOAD_FUNCTIONS; f++) {
@@ -406,7 +402,7 @@ static void on_order(struct gn_descriptor *d)
 		p->stage = FINISHING;
 		p->finish = order;
 	}
-	client_send_due(c);
+	send_due(&c->next);
 }
 
 static void on_child_exit(void *context, pid_t pid, int status)
