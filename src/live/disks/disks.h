@@ -21,8 +21,7 @@ bool gn_has_local_disk(const struct gn_topology *t, uint32_t node);
 int gn_disks_check(const struct gn_topology *t, struct gn_err *err);
 int gn_disks_check_kernel(const struct gn_topology *t, const struct gn_environment *host, struct gn_err *err);
 
-/* Create the disks before any process of a node. The arguments are borrowed. Free *@ret even after a failure.
- */
+/* Create the disks before any node process. The arguments are borrowed. Free *@ret even after a failure. */
 int gn_disks_new(const struct gn_topology *t, const char *result, struct gn_disks **ret, struct gn_err *err);
 
 /* Return the device of @node, or NULL. */

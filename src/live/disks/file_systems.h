@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What gossipnet knows about the file systems of real disks: how to create them, and where their metadata is.
- */
+/* Describes the file systems of real disks: how to create them, and where their metadata is. */
 #pragma once
 
 #include "config/enums.h"

@@ -125,8 +125,7 @@ static int mount_overlay(const char *dir, const char *own)
 	mkdir(upper, 0755);
 	mkdir(work, 0755);
 	const int r = mount("overlay", dir, "overlay", MS_NODEV, options) < 0 ? -errno : 0;
-	/* The kernel creates this directory with mode 0, which would keep its owner from copying the result.
-	 */
+	/* The kernel creates this directory with mode 0, so its owner could not copy the result. */
 	GN_CLEANUP(gn_free_p) char *inner = gn_format("%s/work", work);
 
 	chmod(inner, 0700);

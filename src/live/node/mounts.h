@@ -28,8 +28,7 @@ bool gn_leads_to_mount(const struct gn_program *program, const char *path);
 /* Return whether /etc itself is among the `writable` paths of @program. */
 bool gn_may_write_etc(const struct gn_program *program);
 
-/* Return whether the entry @path of `files` is mounted on the machine's own file, outside the cover of /etc.
- */
+/* Return whether the `files` entry @path is mounted on the machine's own file, outside the cover of /etc. */
 bool gn_is_exposed_mount_point(const char *path);
 
 /* Return the working directory of a node's program and commands, as a path inside the node. */

@@ -172,8 +172,7 @@ static char *find_own(const char *path)
 	return access(own, F_OK) ? NULL : gn_steal_ptr(&own);
 }
 
-/* An overlay would hide the mounts below /etc, and on a remote file system, a replaced file would be stale.
- */
+/* An overlay would hide the mounts below /etc, and a replaced file on a remote file system would be stale. */
 static bool overlay_etc(long type)
 {
 	enum { FUSE_MAGIC = 0x65735546 }; /* the headers of Linux 5.12 lack it */

@@ -74,8 +74,7 @@ struct gn_process_type {
 	void (*begin)(void *common, uint32_t node, uint32_t generation, gn_time born);
 
 	/* Send SIGTERM (leave the cluster), SIGSTOP, SIGCONT or SIGKILL to a node's process, and update
-	 * the related state in shared memory. @pid is 0 for a node in a shared process, which gets no signal.
-	 */
+	 * the related state in shared memory. @pid is 0 in a shared process, which gets no signal. */
 	void (*signal)(void *common, uint32_t node, pid_t pid, int signal);
 
 	/* Make the node drop its next @datagrams received datagrams. NULL if this type cannot do that. */

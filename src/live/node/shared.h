@@ -37,8 +37,7 @@ enum gn_record_type {
 	GN_RECORD_STATE_TEXT, /* a piece of the text of the next GN_RECORD_STATE */
 	GN_RECORD_STATE,      /* a state of a program has changed */
 	GN_RECORD_CRASH,      /* a program exited abnormally */
-	GN_RECORD_CRASH_TEXT, /* a piece of the last output before the next GN_RECORD_CRASH; see .state_text
-			       */
+	GN_RECORD_CRASH_TEXT, /* part of the last output before the next GN_RECORD_CRASH; see .state_text */
 	GN_RECORD_WAIT,	      /* the next GN_RECORD_ARRIVAL spent this long in the queue of a stream */
 };
 

@@ -24,8 +24,7 @@
 /* Like gn_shm_clone(), for the inbox of @node. */
 int gn_shm_clone_inbox(const char *node);
 
-/* Create the file system in the main process, unless that has one. Call gn_shm_close() even after a failure.
- */
+/* Create the file system in the main process, unless it exists. Call gn_shm_close() even after a failure. */
 int gn_shm_create(struct gn_err *err);
 
 /* Copy the nodes' files to the result directory @result. This does nothing without gn_shm_create(). */

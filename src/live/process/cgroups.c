@@ -321,8 +321,7 @@ int gn_cgroups_prepare_for(struct gn_cgroups *c, const struct gn_topology *t, st
 
 		if (r < 0 && !a->optional)
 			return r;
-		/* A JVM sizes its heap and thread pools when it starts. The action reports a failure later.
-		 */
+		/* A JVM sizes its heap and thread pools at startup. The action reports a failure later. */
 		for (uint32_t i = 0; r == 0 && a->optional && i < a->n_targets; i++)
 			if (gn_is_local(t, a->targets[i]))
 				gn_cgroups_limit(c, kind_of(a), t->nodes[a->targets[i]].name, 0, a->value,

@@ -79,8 +79,7 @@ struct gn_cgroup_events gn_cgroups_own_events(void);
 /* Return the number of CPUs, rounded up, that the cgroups of the calling process allow; or UINT64_MAX. */
 uint64_t gn_cgroups_own_cpus(void);
 
-/* Return how long the CPU quotas of the calling process's cgroups have throttled them, summed over the CPUs.
- */
+/* Return how long the CPU quotas of this process's cgroups have throttled them, summed over the CPUs. */
 gn_dur gn_cgroups_own_throttled(void);
 
 /* cgroups.c shares these readers of the cgroup file system. The caller frees the returned paths. */

@@ -146,8 +146,7 @@ static bool update_once(struct gn_dependencies *d)
 		for (uint32_t i = 0; d->of[v].phase == WAITING && i < d->t->nodes[v].program->n_dependencies;
 		     i++)
 			all_met &= advance(d, v, i, any_missed);
-		/* All agents are told, because their time limits for the startup count from the last release.
-		 */
+		/* All agents are told, because their startup time limits count from the last release. */
 		if (all_met && d->o.dispatcher)
 			gn_dispatcher_send(d->o.dispatcher, GN_DISPATCH_ALL, GN_MESSAGE_RELEASE, &v,
 					   sizeof(v));

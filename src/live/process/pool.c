@@ -76,8 +76,7 @@ static uint32_t *count_descriptors(const struct gn_topology *t)
 	return counts;
 }
 
-/* The interval stays well below the lateness that makes a run suspect. In virtual time it would save little.
- */
+/* The interval stays well below the lateness that makes a run suspect. Virtual time would gain little. */
 static gn_dur batch_interval(const struct gn_topology *t, const struct gn_environment *environment)
 {
 	return environment->computes_instantly ? 0 : GN_MIN(500 * GN_USEC, t->gossip.period / 100);

@@ -77,8 +77,7 @@ static void take_assertion(struct gn_behavior *b, uint32_t node, const char *lin
 	b->has_violation |= a.is_violated;
 }
 
-/* The kind of a path ignores hexadecimal numbers. Its family is the operation and the lengths of its names.
- */
+/* A path's kind ignores hexadecimal numbers. Its family is the operation and the lengths of its names. */
 static void take_operation(struct gn_behavior *b, uint32_t node, char *line)
 {
 	uint64_t kind = GN_HASH_START, family = (unsigned char)*line;

@@ -39,8 +39,7 @@ struct gn_clients {
 	struct gn_client_instance of[];
 };
 
-/* Tell the instances of the topology's client number @client which targets are in the state that it follows.
- */
+/* Tell the instances of client number @client which targets are in the state that it follows. */
 void gn_clients_follow(struct gn_clients *c, uint32_t client, const struct gn_target_set *in_state);
 
 /* ---- rows.c ---- */

@@ -15,8 +15,7 @@ struct gn_port_listener {
 };
 
 struct gn_port_forwarder {
-	/* Return a new non-blocking socket that is connected or connecting to @target, or a negative number.
-	 */
+	/* Return a new non-blocking socket, connected or connecting to @target, or a negative number. */
 	int (*connect)(void *context, uint32_t target);
 	void (*on_transfer)(void *context, uint32_t target); /* a connection or data is passed on; or NULL */
 	void *context;

@@ -19,8 +19,7 @@ enum { RANGES_MAX = 128, RANGE = 4, PROLOGUE = 6, EPILOGUE = 10 };
 enum { LARGE_BYTES = 1000, BULK_FRAMES = 2000, ONE_IN = 8 };
 enum { SAMPLED_BYTES = GN_FLOW_HEADER_BYTES + 1 }; /* this snapshot length marks a frame of the sample */
 
-/* Write the end of the filter, which takes a frame if bit 0 of A is set. Return: the number of instructions.
- */
+/* Write the filter's end, which takes a frame if bit 0 of A is set. Return: the number of instructions. */
 static uint16_t put_verdict(const struct gn_header_ring *r, struct sock_filter *code)
 {
 	const uint8_t bulk = (uint8_t)r->n_bulk;

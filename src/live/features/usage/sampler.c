@@ -231,8 +231,7 @@ static void end_interval(struct sampler *s)
 	}
 }
 
-/* Wait until a block of packets is ready, the main process calls, or the time @until; and read the packets.
- */
+/* Wait until a block of packets is ready, the main process calls, or @until is reached. Read the packets. */
 static void read_packets(struct sampler *s, gn_time until)
 {
 	struct pollfd fds[RINGS_MAX + 1] = { { .fd = s->o->socket, .events = POLLIN } };

@@ -264,8 +264,7 @@ static void store_warning(struct gn_store *store, const char *key, struct gn_err
 		gn_store_meta(store, key, warning.text);
 }
 
-/* Wait for the sampler's last row, and set u->warning. A sampler that could not start has given its reason.
- */
+/* Wait for the sampler's last row, and set u->warning. A sampler that could not start has said why. */
 static void await_last_row(struct gn_usage *u)
 {
 	const bool has_finished = await_stage(u, GN_SAMPLER_FINISHED, LAST_PACKETS);

@@ -20,8 +20,7 @@
 
 enum { COMMAND_MAX = 100, ENDPOINT_MAX = 160 };
 
-/* Turn an address of /proc/net/tcp or tcp6, which consists of 32-bit words, into NODE:PORT or ADDRESS:PORT.
- */
+/* Turn an address of /proc/net/tcp or tcp6, which has 32-bit words, into NODE:PORT or ADDRESS:PORT. */
 static const char *endpoint(const struct gn_topology *t, const char *hex, unsigned port, char *out)
 {
 	struct in6_addr a = { 0 };

@@ -15,8 +15,7 @@
 
 enum { GN_HOSTED_STARTED = -1, GN_HOSTED_REFUSED = -2 };
 
-/* Open the socket of the supervisor of @node, or connect to it. Return: a descriptor, or -1 with errno set.
- */
+/* Open the socket of @node's supervisor, or connect to it. Return: a descriptor, or -1 with errno set. */
 int gn_hosting_socket(uint32_t node, bool listens);
 
 /* Return whether the peer of the socket @fd has the caller's user, and is outside its PID namespace. */

@@ -53,8 +53,7 @@ static int mount_overlay(const char *options)
 	mkdir("/state/work", 0755);
 	if (chdir("/layers") < 0 || mount("overlay", "/overlay", "overlay", MS_NODEV, options) < 0)
 		return -errno;
-	/* The kernel creates directories with mode 0, which would keep their owner from removing the result.
-	 */
+	/* The kernel creates directories with mode 0, so their owner could not remove the result. */
 	chmod("/state/work/work", 0700);
 	chmod("/state/work/work/incompat", 0700);
 	chmod("/state/work/work/incompat/volatile", 0700);
@@ -290,8 +289,7 @@ int gn_root_assemble(struct gn_stage *s, struct gn_err *err)
 
 #define CGROUPS "/sys/fs/cgroup"
 
-/* Mount the hierarchy of cgroup v1 with the comma-separated @controllers in @top, under each of their names.
- */
+/* Mount the cgroup v1 hierarchy with the comma-separated @controllers in @top, under each of their names. */
 static void mount_hierarchy(int top, const char *controllers)
 {
 	GN_CLEANUP(gn_free_p) char *names = gn_strdup(controllers);

@@ -118,8 +118,7 @@ static bool is_private(int dir, const char *name)
 	       !(st.st_mode & S_IROTH);
 }
 
-/* Without an ID map, root's containers cannot read a private source, or the private entries of a directory.
- */
+/* Without an ID map, root's containers cannot read a private source, or a directory's private entries. */
 static void warn_of_private(struct gn_stage *s, const struct gn_container_mount *m)
 {
 	DIR *dir = opendir(m->v.source);

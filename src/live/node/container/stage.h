@@ -133,8 +133,7 @@ int gn_root_fill_volumes(struct gn_stage *s, struct gn_err *err);
 /* Mount /root anew, with empty tmpfs mounts and a new IPC namespace. */
 int gn_root_assemble(struct gn_stage *s, struct gn_err *err);
 
-/* If the caller is in a cgroup of the node, make that the root of the container's cgroups. This needs /root.
- */
+/* If the caller is in a cgroup of the node, make that the container's root cgroup. This needs /root. */
 void gn_root_show_limits(const struct gn_stage *s);
 
 /* ---- images.c and ids.c ---- */

@@ -140,8 +140,7 @@ pid_t gn_container_spawn(const struct gn_topology *t, uint32_t node, gn_strv wor
 		.keep = gn_intercept_socket(),
 		.words = words,
 		.stdio = (const int[]){ keeps_input ? endless_input() : stdio[0], stdio[1], stdio[2] },
-		/* The PID namespace of the program is below that of its supervisor, where others cannot join.
-		 */
+		/* The program's PID namespace is below that of its supervisor, where others cannot join. */
 		.keeps_pid_namespace = words && !own.runs_program,
 		.terminal = !words && c->tty ? GN_TERMINAL_OUTPUT : GN_NO_TERMINAL,
 		.variable = { "EVENT", event },

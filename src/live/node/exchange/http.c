@@ -271,8 +271,7 @@ static int on_resolve(void *resolver GN_UNUSED, void *reserved GN_UNUSED, void *
 	return 0;
 }
 
-/* libcurl always begins with a name's first address, even if that is silent. Shift the address @a by @first.
- */
+/* libcurl always begins with a name's first address, even a silent one. Shift the address @a by @first. */
 static void rotate(const struct gn_host_addresses *all, unsigned first, struct curl_sockaddr *a)
 {
 	union gn_host_address given = { .v6 = { 0 } };

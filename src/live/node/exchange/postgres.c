@@ -28,8 +28,7 @@
 #define ATTEMPT_INTERVAL    (20 * GN_MSEC)
 #define AUTHENTICATION_TIME (5 * GN_SEC) /* that an accepted connection gets in addition to the timeout */
 
-/* For so many timeouts after a failure, a queue is the server's backlog and not a sign of too small a pool.
- */
+/* For so many timeouts after a failure, a queue is the server's backlog and not a sign of a small pool. */
 enum { BACKLOG_TIMEOUTS = 5 };
 
 enum {
@@ -105,8 +104,7 @@ struct sql_exchange {
 	char *parameters[GN_SQL_PARAMETERS_MAX];
 	int n_parameters;
 	bool is_read, is_cas, is_uncertain;
-	/* The statements of a generated transaction, each followed by a NUL, and the one that was sent last.
-	 */
+	/* The statements of a generated transaction, each followed by a NUL, and the one sent last. */
 	struct gn_string script;
 	const char *current;
 };
@@ -141,8 +139,7 @@ static void watch(struct connection *c, uint32_t events)
 	gn_descriptor_watch(c->server->pool->loop, &c->d, events);
 }
 
-/* With @on, have the kernel end a connection if the server has lost it, or is unreachable for a few seconds.
- */
+/* With @on, have the kernel end a connection whose server has lost it or is unreachable for a few seconds. */
 static void probe(const struct connection *c, bool on)
 {
 	const int fd = pq.PQsocket(c->pg), timeout_ms = on ? 3000 : 0;

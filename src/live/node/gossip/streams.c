@@ -407,8 +407,7 @@ void gn_streams_dispatch(struct gn_streams *s, const struct gn_stream_callbacks 
 				report_wait(cb, o->fd, role, o->last_turn);
 			transmit(s, o, gn_now());
 		} else if (role == OUTGOING) {
-			/* An earlier event of this batch may have replaced the connection of a return stream.
-			 */
+			/* An earlier event of this batch may have replaced a return stream's connection. */
 			if (!o->is_return || poll(&(struct pollfd){ .fd = o->fd, .events = POLLRDHUP }, 1, 0))
 				fail_outgoing(s, cb, o, start);
 		} else if (in) {

@@ -90,8 +90,7 @@ static bool read_changes(struct gn_follower *f, bool thorough)
 	return changed;
 }
 
-/* Read what has changed, and continue with the new file after a rotation. Return: whether anything changed.
- */
+/* Read the changes, and continue with the new file after a rotation. Return: whether anything changed. */
 static bool check(struct gn_follower *f, bool thorough)
 {
 	struct stat named, opened;

@@ -32,8 +32,7 @@ struct gn_line_buffer {
 	char text[GN_LINE_MAX];
 };
 
-/* Add @n bytes that have just been read. Pass each complete line to l->take, and then a preview of the rest.
- */
+/* Add @n bytes that were just read. Pass each complete line to l->take, and then a preview of the rest. */
 void gn_line_buffer_add(struct gn_line_buffer *l, const char *data, size_t n);
 
 /* End the stream: pass an unterminated last line to l->take. The buffer can then take another stream. */

@@ -32,9 +32,8 @@ static inline bool gn_target_set_has(const struct gn_target_set *set, uint32_t i
 
 struct gn_client_order {
 	enum {
-		GN_CLIENT_BEGIN,  /* the run starts at .t */
-		GN_CLIENT_FINISH, /* the run ended at .t: finish the requests, read the values back, and exit
-				   */
+		GN_CLIENT_BEGIN,	 /* the run starts at .t */
+		GN_CLIENT_FINISH,	 /* the run ended at .t: finish the requests, read back, and exit */
 		GN_CLIENT_READ_REPLICAS, /* follows GN_CLIENT_FINISH: the other clients of the history are
 					    silent from .t on */
 		GN_CLIENT_ABORT,	 /* report the requests in flight as unfinished, and exit */
@@ -54,8 +53,7 @@ enum gn_client_record_type {
 	GN_CLIENT_ALIVE,     /* sent regularly when there is nothing else to send */
 	GN_CLIENT_REQUEST,   /* a request has a result; .text is its detail */
 	GN_CLIENT_LOST,	     /* the read-back did not find an acknowledged request's value */
-	GN_CLIENT_VERDICT,   /* the read-back or the final reads are over; .text is empty, or says why in vain
-			      */
+	GN_CLIENT_VERDICT,   /* the read-back or the final reads are over; .text says why if they failed */
 	GN_CLIENT_TEXT,	     /* .text is a part of the next operation's value */
 	GN_CLIENT_OPERATION, /* .number is its key, .latency its length, and .text the rest of its value */
 	GN_CLIENT_DOUBT,     /* .text says why the reply to a read could not be interpreted */
@@ -313,8 +311,7 @@ void gn_load_adapt(struct gn_client *c, gn_dur latency);
 
 /* ---- replies.c ---- */
 
-/* Turn a successful @reply that is an error message into a failure. Return: whether it acknowledges a write.
- */
+/* Turn a successful @reply with an error message into a failure. Return: whether it acknowledges a write. */
 bool gn_reply_examine(struct gn_client *c, enum gn_op_function function, bool is_audit,
 		      struct gn_exchange_result *reply);
 

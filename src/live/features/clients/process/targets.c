@@ -99,8 +99,7 @@ void gn_client_seek_state(struct gn_client *c)
 		move_to(c, &c->in_state, c->failovers);
 }
 
-/* A leader that is cut off may keep its claim, so the latest claim wins unless the client has its own order.
- */
+/* An isolated leader may keep its claim, so the latest claim wins unless the client has its own order. */
 void gn_client_follow(struct gn_client *c, const struct gn_target_set *in_state)
 {
 	struct gn_target_set entered;

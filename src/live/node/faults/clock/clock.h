@@ -136,8 +136,7 @@ static inline bool gn_clock_move_timer(const struct gn_wall_clock *from, const s
 }
 
 /* All timerfds share one inode, so a tag tells them apart: a lock on one byte, which lasts as long as any
- * process has the timerfd, and which /proc shows. Its offset has random bits, a thread ID and a descriptor.
- */
+ * process has the timerfd, and which /proc shows. Its offset has random bits, a TID and a descriptor. */
 #define TAG_FDS	    (INT64_C(1) << 20)
 #define TAG_THREADS (INT64_C(1) << 22) /* PID_MAX_LIMIT */
 #define TAG_TWIN    (TAG_FDS - 1)      /* as the descriptor: the timerfd only mirrors a POSIX timer */

@@ -14,8 +14,7 @@
 
 #define HIDDEN __attribute__((visibility("hidden")))
 
-/* Seconds. Soon after boot, a fast clock can be negative when it is extrapolated to the start of the second.
- */
+/* Seconds. Soon after boot, a fast clock can be negative when extrapolated to the start of the second. */
 enum { BIAS = 10 };
 
 /* vdso.lds places these. */

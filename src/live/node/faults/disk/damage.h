@@ -34,8 +34,7 @@ int gn_roll_back(struct gn_damage *d, const struct gn_undo_log *log, enum gn_dat
  * This function and the next leave @log locked. Return: 0 or -errno. */
 int gn_create_shadow(const struct gn_undo_log *log, struct gn_inode inode, int fd);
 
-/* Commit all shadows if @is_sync, and otherwise those with old changes. @root is the node's root directory.
- */
+/* Commit all shadows if @is_sync, or else those with old changes. @root is the node's root directory. */
 int gn_write_back_shadows(const struct gn_undo_log *log, int root, bool is_sync);
 
 /*

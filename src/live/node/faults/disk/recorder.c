@@ -220,8 +220,7 @@ static bool has_sync_attribute(const struct recording *g, const char *link)
 	return fd >= 0 && gn_has_attribute(fd, FS_SYNC_FL);
 }
 
-/* If threads race for a descriptor's position, some of their data stays. What is saved is still an old state.
- */
+/* If threads race for a descriptor's position, some of their data stays. The saved state is still old. */
 static int record_write(const struct recording *g, const struct gn_disk_file *f, const char *link,
 			struct gn_fd_state file)
 {

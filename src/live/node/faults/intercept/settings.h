@@ -84,8 +84,7 @@ struct gn_intercept_settings {
 	_Atomic uint64_t
 		failed_syncs; /* has the gn_inode_bit() of each file that kept the data of a failed sync */
 	_Atomic uint32_t has_repeated_sync; /* a later sync of such a file has succeeded */
-	/* The last change of data, and of names, that the log could not save and that no sync has followed.
-	 */
+	/* The last change of data, and of names, that the log could not save and no sync has followed. */
 	struct gn_unsaved_change {
 		_Atomic uint64_t t, inode; /* CLOCK_REALTIME, or 0; the file, or 0 if there are several */
 	} unsaved_data, unsaved_names;
