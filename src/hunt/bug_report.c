@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Writes the README.md of a failed result, to be pasted into a bug report. All text that comes from the user
  * or from a program is in indented code blocks, where Markdown gives no character a meaning. */
-#include <string.h>
 
 #include "hunt/output.h"
 #include "metrics/derive.h"

@@ -13,7 +13,6 @@
 #include "topo/client.h"
 #include "topo/disk.h"
 #include "topo/hunt.h"
-#include "topo/load/load.h"
 #include "topo/states.h"
 
 #define ALL_KINDS ((UINT64_C(1) << GN_DRAWN_KINDS) - 1)

@@ -6,7 +6,6 @@
 
 #include "config/hunt_keys.h"
 #include "config/relocation.h"
-#include "config/scalar.h"
 #include "config/units.h"
 #include "util/log.h"
 #include "util/rand.h"

@@ -2,7 +2,6 @@
 /* Finds the moment from which a failure is inevitable: every continuation from there has the failure,
  * whatever its seed, and with or without the later faults. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "replay/replay.h"
 #include "report/format.h"

@@ -6,7 +6,6 @@
 
 #include "remote/batch/site.h"
 #include "remote/queue/queued_study.h"
-#include "util/save.h"
 #include "util/spawn.h"
 
 #define HEALTHY_AFTER (120 * GN_SEC) /* workers that run this long have reached their broker */

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "store/directory.h"
-#include "util/save.h"
 #include "util/sha256.h"
 #include "util/walk.h"
 

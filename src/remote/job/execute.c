@@ -24,7 +24,6 @@
 #include "topo/load/load.h"
 #include "util/printable.h"
 #include "util/privileges.h"
-#include "util/save.h"
 #include "util/spawn.h"
 #include "util/version.h"
 

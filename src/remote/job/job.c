@@ -2,7 +2,6 @@
 /* Packs a topology and the files that it needs into a job for another machine. */
 #include "remote/job/job.h"
 
-#include <string.h>
 #include <sys/utsname.h>
 
 #include "live/node/mounts.h"

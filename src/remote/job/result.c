@@ -3,8 +3,6 @@
 #include <string.h>
 
 #include "remote/job/job.h"
-#include "store/capture/capture.h"
-#include "topo/load/inputs.h"
 #include "util/log.h"
 
 enum { LOGS_MAX = 4 << 20 /* bytes */ };

@@ -18,7 +18,6 @@
 
 #include "util/compat.h"
 #include "util/printable.h"
-#include "util/save.h"
 #include "util/spawn.h"
 
 #define READER "IFS= read -r gn_line && eval \"$gn_line\""

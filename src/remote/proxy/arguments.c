@@ -3,7 +3,6 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "config/keys.h"
 #include "remote/proxy/methods.h"
 #include "util/base64.h"
 

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config/keys.h"
 #include "util/base64.h"
 #include "util/save.h"
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Plots the estimated mean of each metric against each topology key that a study varies. */
 #include <math.h>
-#include <string.h>
 
 #include "store/reader.h"
 #include "study/analysis/panels.h"

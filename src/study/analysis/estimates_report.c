@@ -4,7 +4,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "report/format.h"
 #include "store/reader.h"
 #include "study/analysis/reports.h"
 
