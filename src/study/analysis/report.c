@@ -76,8 +76,7 @@ static int write_builds(sqlite3 *db, const struct gn_grid *g, FILE *f, struct gn
 		fputs(mixed ? "- " : "All runs were made by ", f);
 		write_version(f, version);
 		if (mixed) {
-			fprintf(f, " made %d run%s at %d of %zu points", runs, runs == 1 ? "" : "s", points,
-				g->n);
+			fprintf(f, " made %d run%s at %d of %zu points", runs, gn_plural(runs), points, g->n);
 			r = write_points(db, g, version, f, err);
 		}
 		if (mixed && points > POINTS_LISTED)

@@ -16,7 +16,7 @@ static void print_side(FILE *f, const struct gn_compared_side *s, char letter)
 
 	GN_CLEANUP(gn_free_p) char *backend = gn_settings_list(&s->settings.of[GN_SETTING_BACKEND]);
 
-	fprintf(f, "%c  %s: %zu run%s, %s, ", letter, name, s->n, s->n == 1 ? "" : "s", backend);
+	fprintf(f, "%c  %s: %zu run%s, %s, ", letter, name, s->n, gn_plural(s->n), backend);
 	if (s->fewest_members < s->most_members)
 		fprintf(f, "%" PRId64 " to ", s->fewest_members);
 	fprintf(f, "%" PRId64 " nodes", s->most_members);
