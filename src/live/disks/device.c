@@ -10,7 +10,6 @@
 #include <sys/wait.h>
 
 #include "util/mount.h"
-#include "util/privileges.h"
 #include "util/spawn.h"
 
 #define FS_SHUTDOWN _IOR('X', 125, uint32_t) /* ioctl_xfs_goingdown(2), which ext4 has too */

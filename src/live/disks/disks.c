@@ -9,7 +9,6 @@
 #include "live/node/container/container.h"
 #include "live/node/mounts.h"
 #include "live/node/shm.h"
-#include "topo/disk.h"
 #include "util/mount.h"
 #include "util/printable.h"
 #include "util/proc.h"

@@ -9,10 +9,8 @@
 #include "live/faults/clock.h"
 #include "live/node/faults/setup.h"
 #include "live/phases/emulation.h"
-#include "topo/disk.h"
 #include "util/printable.h"
 #include "util/rand.h"
-#include "util/save.h"
 #include "util/spawn.h"
 #include "util/walk.h"
 

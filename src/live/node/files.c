@@ -10,7 +10,6 @@
 #include "live/node/name_files.h"
 #include "util/mount.h"
 #include "util/privileges.h"
-#include "util/save.h"
 
 enum { FILE_MAX = 64 << 20 };
 

@@ -13,7 +13,6 @@
 #include "topo/hosts.h"
 #include "topo/new_addresses.h"
 #include "util/mount.h"
-#include "util/save.h"
 #include "util/sha256.h"
 
 /*

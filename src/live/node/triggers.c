@@ -10,7 +10,6 @@
 #include <sys/syscall.h>
 
 #include "topo/disk_access.h"
-#include "topo/names.h"
 
 enum { IDLE, ARMED, FIRED }; /* FIRED + i: by the node at the position i of gn_trigger.nodes */
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/features/behavior/behavior.h"
 
-#include <string.h>
-
 #include "util/proc.h"
 
 #define SAMPLE_INTERVAL GN_SEC

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <sched.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -19,7 +18,6 @@
 #include "util/log.h"
 #include "util/printable.h"
 #include "util/priority.h"
-#include "util/save.h"
 #include "util/spawn.h"
 
 #define SILENCE_MAX   (30 * GN_SEC) /* a client that is finishing sends a record every second */

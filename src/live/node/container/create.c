@@ -10,7 +10,6 @@
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/setup.h"
 #include "live/node/shm.h"
-#include "topo/disk.h"
 #include "util/fd_passing.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"

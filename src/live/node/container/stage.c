@@ -11,7 +11,6 @@
 
 #include "util/log.h"
 #include "util/privileges.h"
-#include "util/save.h"
 
 enum { LIST_MAX = 64 << 20 }; /* bytes */
 

@@ -4,7 +4,6 @@
 #include <termios.h>
 
 #include "live/node/container/launch.h"
-#include "util/save.h"
 #include "util/spawn.h"
 
 int gn_terminal_open(int *ret_slave, struct gn_err *err)

@@ -16,7 +16,6 @@
 #include "live/node/exchange/transport.h"
 #include "live/node/sandbox/sandbox.h"
 #include "util/json_span.h"
-#include "util/save.h"
 
 #define PING_INTERVAL (20 * GN_MSEC)
 #define START_LIMIT   (60 * GN_SEC)

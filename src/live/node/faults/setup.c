@@ -10,11 +10,9 @@
 #include "live/node/faults/clock/reach.h"
 #include "live/node/faults/clock/tracer.h"
 #include "live/node/faults/disk/disk.h"
-#include "topo/disk.h"
 #include "util/fd_passing.h"
 #include "util/mount.h"
 #include "util/privileges.h"
-#include "util/save.h"
 #include "util/spawn.h"
 #include "util/sysctl.h"
 

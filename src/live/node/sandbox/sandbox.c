@@ -14,7 +14,6 @@
 #include "live/node/shared.h"
 #include "live/node/shm.h"
 #include "util/compat.h"
-#include "util/mount.h"
 #include "util/priority.h"
 #include "util/user_namespace.h"
 #include "util/observer.h"

@@ -14,7 +14,6 @@
 #include "live/node/faults/intercept/interrupts.h"
 #include "live/node/triggers.h"
 #include "store/gaps.h"
-#include "topo/disk.h"
 #include "util/proc.h"
 #include "util/rand.h"
 

@@ -9,7 +9,6 @@
 #include "live/node/faults/disk/shadows.h"
 #include "live/node/faults/intercept/calls.h"
 #include "util/mount.h"
-#include "util/save.h"
 
 enum { SECTOR = 512, PAGE = 4096, ALIASES_MAX = 64 };
 

@@ -10,7 +10,6 @@
 #include <sys/uio.h>
 
 #include "live/node/shm.h"
-#include "topo/program.h"
 #include "util/mount.h"
 #include "util/proc.h"
 
