@@ -72,9 +72,9 @@ struct server {
 	struct server *next;
 	struct pool *pool;
 	struct gn_host_addresses fixed; /* none if each new connection needs a DNS lookup */
-	LIST_HEAD(, connection) connections;
+	LIST_HEAD(connection_list, connection) connections;
 	uint32_t count[STATES];
-	LIST_HEAD(, sql_exchange) waiting; /* for a connection, the latest first */
+	LIST_HEAD(sql_exchange_list, sql_exchange) waiting; /* for a connection, the latest first */
 	uint32_t n_waiting;
 	/* The addresses at which an attempt has expired, the latest last. New connections leave them out,
 	 * unless the others have failed. */

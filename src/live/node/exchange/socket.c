@@ -30,15 +30,15 @@ struct connection {
 struct lookup {
 	struct gn_descriptor d;
 	gn_time started;
-	LIST_HEAD(, socket_exchange) waiting;
+	LIST_HEAD(socket_exchange_list, socket_exchange) waiting;
 };
 
 struct server {
 	struct server *next;
 	struct gn_event_loop *loop;
-	struct gn_host_addresses fixed; /* none if each new connection needs a DNS lookup */
-	struct lookup *lookup;		/* the latest one, or NULL */
-	LIST_HEAD(, connection) idle;	/* the most recently used one first */
+	struct gn_host_addresses fixed;		     /* none if each new connection needs a DNS lookup */
+	struct lookup *lookup;			     /* the latest one, or NULL */
+	LIST_HEAD(connection_list, connection) idle; /* the most recently used one first */
 	uint32_t n_idle;
 	unsigned first; /* the address that new connections try first */
 	char host[];

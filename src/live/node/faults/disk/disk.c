@@ -26,7 +26,7 @@ struct listener {
 	struct gn_descriptor descriptor;
 	struct gn_event_loop *loop;
 	struct gn_undo_log log;
-	LIST_HEAD(, request) requests;
+	LIST_HEAD(request_list, request) requests;
 	struct gn_timer write_back;
 	int root;	     /* of the processes; negative until a file is mapped */
 	uint64_t calls_seen; /* see gn_activity_since() */
