@@ -127,27 +127,24 @@ static void put_guarded_rules4(const void *setup, FILE *f)
 
 /* ---- loading the rules ---- */
 
-static int restore_with(const char *program, const struct gn_setup *s, void (*put)(const void *, FILE *),
-			int netns, struct gn_err *err)
+/* Return the index of the restorer that has loaded the rules, or -Exxx. @first_err, which may be NULL,
+ * receives the error of the first restorer, and @err that of the second. */
+static int restore(const struct gn_setup *s, void (*put)(const void *, FILE *), bool ipv6, int netns,
+		   struct gn_err *first_err, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *rules = gn_write_to_string(put, s);
+	const char *argv[] = { restorers[ipv6][0], "rules", NULL };
 	const struct gn_daemon_options o = {
-		.argv = (const char *[]){ program, "rules", NULL },
+		.argv = argv,
 		.netns = netns,
 		.capabilities = GN_CAP(NET_ADMIN) | GN_CAP(NET_RAW),
 		.files = (const struct gn_daemon_file[]){ { "rules", rules }, { NULL, NULL } },
 	};
 
-	return gn_daemon_run(&o, NULL, NULL, err);
-}
-
-/* Return the index of the restorer that has loaded the rules, or -Exxx. */
-static int restore(const struct gn_setup *s, void (*put)(const void *, FILE *), bool ipv6, int netns,
-		   struct gn_err *err)
-{
-	if (restore_with(restorers[ipv6][0], s, put, netns, err) == 0)
+	if (gn_daemon_run(&o, NULL, NULL, first_err) == 0)
 		return 0;
-	return restore_with(restorers[ipv6][1], s, put, netns, err) ?: 1;
+	argv[0] = restorers[ipv6][1];
+	return gn_daemon_run(&o, NULL, NULL, err) ?: 1;
 }
 
 /* The warning quotes the restorer that accepts the plain rules, because the other may not work at all. */
@@ -158,10 +155,9 @@ static int load_rules4(const struct gn_setup *s, const char *node, int netns, st
 
 	for (uint32_t i = 0; i < s->n_interfaces; i++)
 		masquerades |= s->interfaces[i].masquerade;
-	for (size_t k = 0; masquerades && k < GN_ARRAY_LEN(why); k++)
-		if (restore_with(restorers[0][k], s, put_guarded_rules4, netns, &why[k]) == 0)
-			return 0;
-	const int r = restore(s, put_rules4, false, netns, err);
+	if (masquerades && restore(s, put_guarded_rules4, false, netns, &why[0], &why[1]) >= 0)
+		return 0;
+	const int r = restore(s, put_rules4, false, netns, NULL, err);
 
 	if (masquerades && r >= 0)
 		gn_log(GN_LOG_WARNING,
@@ -174,12 +170,12 @@ static int load_rules4(const struct gn_setup *s, const char *node, int netns, st
 
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err)
 {
-	const struct gn_setup *s = t->ethernet ? &t->ethernet->setups[node] : NULL;
-	int r = s && (s->n_drops || has_nat(s)) ? load_rules4(s, t->nodes[node].name, netns, err) : 0;
+	const struct gn_setup *s = &t->ethernet->setups[node];
+	int r = s->n_drops || has_nat(s) ? load_rules4(s, t->nodes[node].name, netns, err) : 0;
 
-	if (!r && s && s->n_drops && gn_firewall_has_ipv6(t))
-		r = restore(s, put_drops, true, netns, err);
-	for (uint32_t i = 0; r >= 0 && s && i < s->n_interfaces; i++)
+	if (!r && s->n_drops && gn_firewall_has_ipv6(t))
+		r = restore(s, put_drops, true, netns, NULL, err);
+	for (uint32_t i = 0; r >= 0 && i < s->n_interfaces; i++)
 		if (s->interfaces[i].nat)
 			r = gn_nat_install(&s->interfaces[i], netns, err);
 	return r < 0 ? gn_wrap(err, r, "node %s", t->nodes[node].name) : 0;
@@ -196,6 +192,6 @@ int gn_firewall_probe(bool ipv6, struct gn_err *err)
 	int r = find_restorer(err) ? -ENOPKG : gn_netns_guard_open(&here, err);
 
 	if (!r)
-		r = restore(&s, ipv6 ? put_drops : put_rules4, ipv6, here.fd, err);
+		r = restore(&s, ipv6 ? put_drops : put_rules4, ipv6, here.fd, NULL, err);
 	return r == -ECHILD ? -EOPNOTSUPP : GN_MIN(r, 0);
 }

@@ -20,5 +20,6 @@ int gn_firewall_installed(const struct gn_topology *t, struct gn_err *err);
  * -EOPNOTSUPP if the kernel rejects a rule; -ENOPKG if iptables is not installed. */
 int gn_firewall_probe(bool ipv6, struct gn_err *err);
 
-/* Load the iptables rules of @node and those of nat.h, if it has any. Its interfaces need not exist yet. */
+/* Load the iptables rules of @node and those of nat.h, if it has any. @t must have `lan: ethernet`. The
+ * node's interfaces need not exist yet. */
 int gn_firewall_load(const struct gn_topology *t, uint32_t node, int netns, struct gn_err *err);
