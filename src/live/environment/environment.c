@@ -134,14 +134,13 @@ static int check_netem_in_nodes(const struct gn_topology *t, const char *kernel,
 	return 0;
 }
 
-int gn_environment_plan(const struct gn_topology *t, const char *kernel, const char *shaper,
-			struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err)
+/* Reject the options that contradict the topology. */
+static int check_options(const struct gn_topology *t, const char *kernel, const char *shaper,
+			 struct gn_err *err)
 {
 	const char *key = beyond_netem(t), *nat = gn_first_nat_with_options(t);
 	const struct gn_node *container = gn_first_container(t);
-	struct gn_err missing = { "" }, no_guest = { "" };
 
-	*ret_reason = missing;
 	if (container && is(kernel, "uml"))
 		return gn_fail(
 			err, -EINVAL,
@@ -157,65 +156,92 @@ int gn_environment_plan(const struct gn_topology *t, const char *kernel, const c
 	if (key && is(shaper, "netem"))
 		return gn_fail(err, -EINVAL,
 			       "--shaper netem: netem does not support %s; use --shaper auto or user", key);
-	if (key && !is(shaper, "user")) {
-		gn_fail(ret_reason, 0, "netem does not support %s", key);
-		shaper = "user";
-	}
-	if (gn_is_virtual_kernel(kernel)) {
-		const int r = gn_virtual_time_plan(t, ret, err);
-
-		ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
-		return r;
-	}
-	for (uint32_t i = 0; i < t->n_actions; i++)
+	for (uint32_t i = 0; !gn_is_virtual_kernel(kernel) && i < t->n_actions; i++)
 		if (t->actions[i].what == GN_ACTION_PREEMPT)
 			return gn_fail(
 				err, -EINVAL,
 				"entry %u of the schedule: \"preempt\" needs --virtual-time; add that option, or use \"cpu\"",
 				t->actions[i].entry);
-	if (!is(kernel, "uml")) {
-		int r = plan_host(t, kernel, shaper, ret, ret_reason, &missing);
+	return 0;
+}
 
-		if (r == 0 && ret->shaper == GN_SHAPER_NETEM && t->until_command && !is(shaper, "netem") &&
-		    !has_netem()) {
-			gn_fail(ret_reason, 0,
-				"the test command may shape links, and this kernel has no netem");
-			r = plan_host(t, kernel, "user", ret, ret_reason, &missing);
-		}
-		if (r == 0)
-			r = check_netem_in_nodes(t, kernel, shaper, ret, &missing);
+/* Like plan_host(), but also provide for the test command and the nodes, which may need netem themselves. */
+static int choose_host(const struct gn_topology *t, const char *kernel, const char *shaper,
+		       struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err)
+{
+	int r = plan_host(t, kernel, shaper, ret, ret_reason, err);
+
+	if (r == 0 && ret->shaper == GN_SHAPER_NETEM && t->until_command && !is(shaper, "netem") &&
+	    !has_netem()) {
+		gn_fail(ret_reason, 0, "the test command may shape links, and this kernel has no netem");
+		r = plan_host(t, kernel, "user", ret, ret_reason, err);
+	}
+	return r ? r : check_netem_in_nodes(t, kernel, shaper, ret, err);
+}
+
+/* Return 0 if the guest kernel may replace the host kernel, which has failed with @code for the reason
+ * @missing. */
+static int check_fallback(const struct gn_topology *t, const char *kernel, int code, const char *missing,
+			  struct gn_err *err)
+{
+	const struct gn_node *container = gn_first_container(t);
+	const char *nat = gn_first_nat_with_options(t);
+	const int r = code == -EINVAL ? -EIO : code; /* callers treat -EINVAL as invalid user input */
+
+	if (t->placement) /* an agent has no alternative */
+		return gn_fail(err, r, "%s", missing);
+	if (container)
+		return gn_fail(err, r,
+			       "%s; the guest kernel is no alternative, because node %s runs a container",
+			       missing, container->name);
+	if (nat)
+		return gn_fail(
+			err, r,
+			"%s; the guest kernel is no alternative, because node %s has \"masquerade\" with "
+			"options; use --virtual-time, or \"masquerade: true\"",
+			missing, nat);
+	if (is(kernel, "host"))
+		return gn_fail(err, r, "--kernel host: %s; use --kernel auto or uml to run in a guest kernel",
+			       missing);
+	return 0;
+}
+
+int gn_environment_plan(const struct gn_topology *t, const char *kernel, const char *shaper,
+			struct gn_environment *ret, struct gn_err *ret_reason, struct gn_err *err)
+{
+	const char *key = beyond_netem(t);
+	struct gn_err missing = { "" };
+	int r = check_options(t, kernel, shaper, err);
+
+	*ret_reason = missing;
+	if (r < 0)
+		return r;
+	if (key && !is(shaper, "user")) {
+		gn_fail(ret_reason, 0, "netem does not support %s", key);
+		shaper = "user";
+	}
+	if (gn_is_virtual_kernel(kernel)) {
+		r = gn_virtual_time_plan(t, ret, err);
+		ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
+		return r;
+	}
+	if (!is(kernel, "uml")) {
+		r = choose_host(t, kernel, shaper, ret, ret_reason, &missing);
 		if (r == 0)
 			return 0;
-		/* Callers treat -EINVAL as invalid user input. */
-		if (t->placement) /* an agent has no alternative */
-			return gn_fail(err, r == -EINVAL ? -EIO : r, "%s", missing.text);
-		if (container)
-			return gn_fail(
-				err, r == -EINVAL ? -EIO : r,
-				"%s; the guest kernel is no alternative, because node %s runs a container",
-				missing.text, container->name);
-		if (nat)
-			return gn_fail(
-				err, r == -EINVAL ? -EIO : r,
-				"%s; the guest kernel is no alternative, because node %s has \"masquerade\" with "
-				"options; use --virtual-time, or \"masquerade: true\"",
-				missing.text, nat);
-		if (is(kernel, "host"))
-			return gn_fail(err, r == -EINVAL ? -EIO : r,
-				       "--kernel host: %s; use --kernel auto or uml to run in a guest kernel",
-				       missing.text);
+		r = check_fallback(t, kernel, r, missing.text, err);
+		if (r)
+			return r;
 		*ret_reason = missing;
 	}
 	*ret = GN_GUEST_ENVIRONMENT;
 	ret->shaper = is(shaper, "user") ? GN_SHAPER_USER : GN_SHAPER_NETEM;
-	const int r = gn_vm_available(&no_guest);
-
+	r = gn_vm_available(err);
 	if (r < 0 && is(kernel, "uml"))
-		return gn_fail(err, r, "--kernel uml: %s", no_guest.text);
-	if (r < 0)
-		return gn_fail(err, r, "%s; the User-Mode Linux guest kernel cannot be used instead: %s",
-			       missing.text, no_guest.text);
-	return 0;
+		return gn_wrap(err, r, "--kernel uml");
+	return r < 0 ? gn_wrap(err, r, "%s; the User-Mode Linux guest kernel cannot be used instead",
+			       missing.text)
+		     : 0;
 }
 
 int gn_environment_load_images(const struct gn_topology *t, const char *kernel, struct gn_err *err)
