@@ -86,18 +86,6 @@ static void queue_trunk(struct builder *b, uint32_t leaf)
 	queue_port_up(b, element, bridge->trunk[1], true);
 }
 
-static int install_rule(struct builder *b, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int netfilter = -1;
-	int r = gn_nl_open(NETLINK_NETFILTER, &netfilter, err);
-
-	if (r)
-		return r;
-	gn_nl_use(b->batch, netfilter);
-	gn_nft_queue(b->batch);
-	return gn_nl_flush(b->batch, err);
-}
-
 /* Create the two ifb devices that limit the shared rate to and from a switch. */
 static int queue_shared(struct builder *b, uint32_t node, struct gn_err *err)
 {
@@ -160,7 +148,7 @@ static int create_namespace(struct builder *b, struct gn_err *err)
 		r = gn_nl_open(NETLINK_ROUTE, &b->switches, err);
 	if (r)
 		return gn_wrap(err, r, "switches");
-	return b->t->ethernet || b->shaper_addresses_frames ? 0 : install_rule(b, err);
+	return b->t->ethernet || b->shaper_addresses_frames ? 0 : gn_nft_install(b->batch, err);
 }
 
 static bool has_local_bridge(const struct builder *b)
@@ -210,12 +198,11 @@ int gn_build_ports(struct builder *b, uint32_t node, struct gn_err *err)
 
 static void queue_entry(struct builder *b, const struct gn_fdb_entry *entry)
 {
+	const struct gn_ip ip = gn_ip_from_u32(entry->ip, 32);
 	uint8_t mac[6];
 
 	gn_mac_of(entry->ip, mac);
-	gn_msg_fdb(gn_nl_request(b->batch, "switches: cannot add the forwarding entry for %u.%u.%u.%u",
-				 entry->ip >> 24, entry->ip >> 16 & 255, entry->ip >> 8 & 255,
-				 entry->ip & 255),
+	gn_msg_fdb(gn_nl_request(b->batch, "switches: cannot add the forwarding entry for %s", GN_IP(&ip)),
 		   entry->index, mac);
 }
 

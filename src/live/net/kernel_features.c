@@ -49,18 +49,6 @@ static int probe_bridge(struct gn_nl_batch *b, struct gn_err *err)
 	return gn_nl_flush(b, err);
 }
 
-static int probe_nf_tables(struct gn_nl_batch *b, struct gn_err *err)
-{
-	GN_CLEANUP(gn_close_p) int netfilter = -1;
-	const int r = gn_nl_open(NETLINK_NETFILTER, &netfilter, err);
-
-	if (r)
-		return r;
-	gn_nl_use(b, netfilter);
-	gn_nft_queue(b);
-	return gn_nl_flush(b, err);
-}
-
 static int probe_netem(struct gn_nl_batch *b, struct gn_err *err)
 {
 	const struct gn_netem netem = { .latency = 1000000, .limit = 1000 };
@@ -222,7 +210,7 @@ static const struct gn_kernel_feature features[] = {
 	[VETH] = { "veth", "links", "CONFIG_VETH", .probe = probe_veth },
 	[BRIDGE] = { "bridge", "switches", "CONFIG_BRIDGE", .probe = probe_bridge },
 	[NF_TABLES] = { "nf_tables for bridges", "switches", "CONFIG_NF_TABLES, CONFIG_NF_TABLES_BRIDGE",
-			.probe = probe_nf_tables },
+			.probe = gn_nft_install },
 	[NETEM] = { "netem", "shaped links (delay, jitter, loss, rate)", "CONFIG_NET_SCH_NETEM",
 		    .probe = probe_netem },
 	[CUT] = { "eBPF at interfaces", "link failures, partitions and packet capture",
@@ -301,17 +289,8 @@ static int try_feature(const void *feature, struct gn_err *err)
 /* The error with which a kernel reports a missing feature depends on the kind of feature. */
 static bool means_missing(int code)
 {
-	switch (code) {
-	case -EOPNOTSUPP:
-	case -ENOENT:
-	case -EINVAL:
-	case -ENOSYS:
-	case -EAFNOSUPPORT:
-	case -EPROTONOSUPPORT:
-		return true;
-	default:
-		return false;
-	}
+	return code == -EOPNOTSUPP || code == -ENOENT || code == -EINVAL || code == -ENOSYS ||
+	       code == -EAFNOSUPPORT || code == -EPROTONOSUPPORT;
 }
 
 int gn_network_probe(const struct gn_kernel_feature *f, struct gn_err *err)
@@ -329,15 +308,20 @@ int gn_network_probe(const struct gn_kernel_feature *f, struct gn_err *err)
 	return gn_fail(err, r, "%s: %s", f->name, why.text);
 }
 
+static bool has_action(const struct gn_topology *t, enum gn_action_what what)
+{
+	for (uint32_t i = 0; i < t->n_actions; i++)
+		if (t->actions[i].what == what)
+			return true;
+	return false;
+}
+
 static bool is_shaped(const struct gn_topology *t)
 {
 	for (uint32_t i = 0; i < t->n_links; i++)
 		if (gn_shape_is_set(&t->links[i].shape[0]) || gn_shape_is_set(&t->links[i].shape[1]))
 			return true;
-	for (uint32_t i = 0; i < t->n_actions; i++)
-		if (t->actions[i].what == GN_ACTION_SET)
-			return true;
-	return false;
+	return has_action(t, GN_ACTION_SET);
 }
 
 static bool has_switch(const struct gn_topology *t)
@@ -363,15 +347,6 @@ bool gn_network_needs_ebpf(const struct gn_topology *t)
 		    t->actions[i].what == GN_ACTION_POWER_OFF)
 			return true;
 	return t->capture || gn_any_check_pings(t);
-}
-
-static bool ends_connections(const struct gn_topology *t)
-{
-	for (uint32_t i = 0; i < t->n_actions; i++)
-		if (t->actions[i].what == GN_ACTION_POWER_OFF ||
-		    t->actions[i].what == GN_ACTION_RESET_CONNECTIONS)
-			return true;
-	return false;
 }
 
 static bool has_bridge_with_vlans(const struct gn_topology *t)
@@ -413,7 +388,8 @@ int gn_network_check_kernel(const struct gn_topology *t, enum gn_shaper_kind sha
 		[FIREWALL6] = gn_firewall_has_ipv6(t),
 		[NAT] = gn_first_nat_with_options(t) != NULL,
 		[RSTP] = gn_rstp_any_uses_ovs(t),
-		[SOCKET_DIAG] = ends_connections(t),
+		[SOCKET_DIAG] =
+			has_action(t, GN_ACTION_POWER_OFF) || has_action(t, GN_ACTION_RESET_CONNECTIONS),
 		[PACKET] = !in_kernel,
 	};
 	struct gn_err missing = { "" };

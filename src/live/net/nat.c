@@ -50,14 +50,6 @@ static void put(struct rules *r, const uint32_t *pairs)
 		mnl_attr_put_u32(r->m, (uint16_t)pairs[0], htonl(pairs[1]));
 }
 
-static void put_data(struct rules *r, uint16_t type, const void *bytes, size_t len)
-{
-	struct nlattr *data = mnl_attr_nest_start(r->m, type);
-
-	mnl_attr_put(r->m, NFTA_DATA_VALUE, len, bytes);
-	mnl_attr_nest_end(r->m, data);
-}
-
 /* Every kind of request names the table in its first attribute. */
 static void request(struct rules *r, uint16_t message, uint16_t name_type, const char *name)
 {
@@ -157,14 +149,15 @@ static void drop_the_rest(struct rules *r)
 static void compare(struct rules *r, uint32_t reg, uint32_t op, const void *bytes, size_t len)
 {
 	EXPRESSION(r, "cmp", PUT(r, NFTA_CMP_SREG, reg, NFTA_CMP_OP, op),
-		   put_data(r, NFTA_CMP_DATA, bytes, len));
+		   gn_nft_put_data(r->m, NFTA_CMP_DATA, bytes, len));
 }
 
 static void mask(struct rules *r, uint32_t reg, const void *keep, const void *flip, uint32_t len)
 {
 	EXPRESSION(r, "bitwise",
 		   PUT(r, NFTA_BITWISE_SREG, reg, NFTA_BITWISE_DREG, reg, NFTA_BITWISE_LEN, len),
-		   put_data(r, NFTA_BITWISE_MASK, keep, len), put_data(r, NFTA_BITWISE_XOR, flip, len));
+		   gn_nft_put_data(r->m, NFTA_BITWISE_MASK, keep, len),
+		   gn_nft_put_data(r->m, NFTA_BITWISE_XOR, flip, len));
 }
 
 static void match_meta(struct rules *r, uint32_t key, uint32_t op, const void *bytes, size_t len)
@@ -419,7 +412,7 @@ static void add_forward(struct rules *r, const struct gn_forward *f)
 	request(r, NFT_MSG_NEWSETELEM, NFTA_SET_ELEM_LIST_SET, "forwarded");
 	struct nlattr *list = mnl_attr_nest_start(r->m, NFTA_SET_ELEM_LIST_ELEMENTS);
 	struct nlattr *element = mnl_attr_nest_start(r->m, NFTA_LIST_ELEM);
-	put_data(r, NFTA_SET_ELEM_KEY, &port, 2);
+	gn_nft_put_data(r->m, NFTA_SET_ELEM_KEY, &port, 2);
 	gn_msg_end_nests(r->m, (struct gn_msg_nests){ list, element });
 
 	r->chain = "allocate";
@@ -428,7 +421,7 @@ static void add_forward(struct rules *r, const struct gn_forward *f)
 	compare(r, INSIDE, NFT_CMP_EQ, f->to.bytes, 4);
 	compare(r, INSIDE + 1, NFT_CMP_EQ, &to_port, 2);
 	EXPRESSION(r, "immediate", PUT(r, NFTA_IMMEDIATE_DREG, PORT),
-		   put_data(r, NFTA_IMMEDIATE_DATA, &port, 2));
+		   gn_nft_put_data(r->m, NFTA_IMMEDIATE_DATA, &port, 2));
 	update(r, "mappings", INSIDE, PORT);
 	end_rule(r, NFT_RETURN, NULL);
 }

@@ -160,12 +160,8 @@ static int apply_settings(enum gn_netns_use use, struct gn_netns_settings *s, st
 
 static int open_self(int *ret, struct gn_err *err)
 {
-	int fd = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return gn_wrap(err, gn_nl_fail(err, -errno, NULL), "/proc/thread-self/ns/net");
-	*ret = fd;
-	return 0;
+	*ret = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+	return *ret < 0 ? gn_wrap(err, gn_nl_fail(err, -errno, NULL), "/proc/thread-self/ns/net") : 0;
 }
 
 int gn_netns_new(enum gn_netns_use use, struct gn_netns_settings *needed, int *ret, struct gn_err *err)

@@ -119,9 +119,7 @@ static void read_replies(struct gn_nl_batch *b)
 	ssize_t len = 0;
 
 	while (!done) {
-		len = recv(b->fd, buffer, sizeof(buffer), MSG_DONTWAIT);
-		if (len < 0 && errno == EINTR)
-			continue;
+		len = TEMP_FAILURE_RETRY(recv(b->fd, buffer, sizeof(buffer), MSG_DONTWAIT));
 		if (len <= 0)
 			break;
 		gn_nl_replies(b, buffer, (size_t)len, &done);
@@ -139,15 +137,11 @@ static void send_batch(struct gn_nl_batch *b)
 	if (b->failed)
 		return;
 	b->last_request->nlmsg_flags |= NLM_F_ACK;
-	while (sendto(b->fd, b->buffer, b->used, 0, (struct sockaddr *)&kernel, sizeof(kernel)) < 0) {
-		if (errno == EINTR)
-			continue;
-		b->failed = -errno;
-		gn_nl_fail(&b->error, b->failed, NULL);
-		gn_wrap(&b->error, b->failed, "%s", b->what[0]);
-		return;
-	}
-	read_replies(b);
+	if (TEMP_FAILURE_RETRY(
+		    sendto(b->fd, b->buffer, b->used, 0, (struct sockaddr *)&kernel, sizeof(kernel))) < 0)
+		b->failed = gn_wrap(&b->error, gn_nl_fail(&b->error, -errno, NULL), "%s", b->what[0]);
+	else
+		read_replies(b);
 }
 
 static void clear(struct gn_nl_batch *b)
@@ -176,8 +170,10 @@ static void end_request(struct gn_nl_batch *b)
 	gn_nl_end_no_ack(b);
 }
 
-static struct nlmsghdr *begin(struct gn_nl_batch *b, size_t capacity, const char *what, va_list ap)
+struct nlmsghdr *gn_nl_request_large(struct gn_nl_batch *b, size_t capacity, const char *what, ...)
 {
+	va_list ap;
+
 	assert(capacity <= sizeof(b->buffer));
 	end_request(b);
 	if (b->n == GN_NL_BATCH || sizeof(b->buffer) - b->used < capacity) {
@@ -185,43 +181,22 @@ static struct nlmsghdr *begin(struct gn_nl_batch *b, size_t capacity, const char
 			send_batch(b);
 		clear(b);
 	}
+	va_start(ap, what);
 	vsnprintf(b->what[b->n], sizeof(b->what[b->n]), what, ap);
+	va_end(ap);
 	memset(b->buffer + b->used, 0, capacity);
 	b->capacity = capacity;
 	return b->open = mnl_nlmsg_put_header(b->buffer + b->used);
 }
 
-struct nlmsghdr *gn_nl_request(struct gn_nl_batch *b, const char *what, ...)
-{
-	struct nlmsghdr *m;
-	va_list ap;
-
-	va_start(ap, what);
-	m = begin(b, GN_NL_REQUEST_MAX, what, ap);
-	va_end(ap);
-	return m;
-}
-
-struct nlmsghdr *gn_nl_request_large(struct gn_nl_batch *b, size_t capacity, const char *what, ...)
-{
-	struct nlmsghdr *m;
-	va_list ap;
-
-	va_start(ap, what);
-	m = begin(b, capacity, what, ap);
-	va_end(ap);
-	return m;
-}
-
 int gn_nl_flush(struct gn_nl_batch *b, struct gn_err *err)
 {
-	int r;
-
 	end_request(b);
 	if (b->n && !b->failed)
 		send_batch(b);
 	clear(b);
-	r = b->failed;
+	const int r = b->failed;
+
 	b->failed = 0;
 	return r ? gn_fail(err, r, "%s", b->error.text) : 0;
 }
@@ -235,9 +210,9 @@ struct dump {
 
 static int parse_dump(struct dump *d, const void *data, size_t len, struct gn_err *err)
 {
-	int left = (int)len, r;
+	int left = (int)len, r = 0;
 
-	for (const struct nlmsghdr *h = data; mnl_nlmsg_ok(h, left); h = mnl_nlmsg_next(h, &left)) {
+	for (const struct nlmsghdr *h = data; !r && mnl_nlmsg_ok(h, left); h = mnl_nlmsg_next(h, &left)) {
 		const struct nlmsgerr *e = mnl_nlmsg_get_payload(h);
 
 		if (h->nlmsg_seq != d->seq)
@@ -253,31 +228,25 @@ static int parse_dump(struct dump *d, const void *data, size_t len, struct gn_er
 					  h->nlmsg_len < mnl_nlmsg_size(sizeof(*e)) ? -EBADMSG : e->error,
 					  extended_text(h));
 		r = d->each(h, d->context);
-		if (r)
-			return r;
 	}
-	return 0;
+	return r;
 }
 
 static int dump_once(int fd, const struct nlmsghdr *request, struct dump *d, struct gn_err *err)
 {
 	_Alignas(8) char buffer[DUMP_BUFFER];
-	int r;
+	int r = 0;
 
 	if (send(fd, request, request->nlmsg_len, 0) < 0)
 		return gn_nl_fail(err, -errno, NULL);
-	while (!d->done) {
-		ssize_t len = recv(fd, buffer, sizeof(buffer), MSG_DONTWAIT);
+	while (!r && !d->done) {
+		const ssize_t len = TEMP_FAILURE_RETRY(recv(fd, buffer, sizeof(buffer), MSG_DONTWAIT));
 
-		if (len < 0 && errno == EINTR)
-			continue;
 		if (len <= 0)
 			return gn_nl_fail(err, len < 0 ? -errno : -EIO, NULL);
 		r = parse_dump(d, buffer, (size_t)len, err);
-		if (r)
-			return r;
 	}
-	return 0;
+	return r;
 }
 
 int gn_nl_dump(int fd, struct nlmsghdr *request, int (*each)(const struct nlmsghdr *, void *), void *context,

@@ -24,10 +24,8 @@ struct gn_steps {
 	uint64_t fail_at; /* number of the step that fails, counted from 1; 0: none */
 };
 
-/* ---- failure injection for tests ---- */
-
-/* Failure injection for tests: count one step of building a network, and return -EIO if it is step number
- * s->fail_at, otherwise 0. @s may be NULL. */
+/* Count one step of building a network. Return: -EIO if it is step number s->fail_at, otherwise 0. @s may be
+ * NULL. */
 static inline int gn_step(struct gn_steps *s, struct gn_err *err)
 {
 	if (!s || ++s->count != s->fail_at)
@@ -78,7 +76,7 @@ void gn_nl_use(struct gn_nl_batch *b, int fd);
  * Return: an empty header with space for GN_NL_REQUEST_MAX bytes. The caller fills it before the next request
  * or flush.
  */
-struct nlmsghdr *gn_nl_request(struct gn_nl_batch *b, const char *what, ...) GN_PRINTF(2, 3);
+#define gn_nl_request(b, what, ...) gn_nl_request_large(b, GN_NL_REQUEST_MAX, what, ##__VA_ARGS__)
 
 /* Like gn_nl_request(), for a request of up to @capacity bytes, at most sizeof(b->buffer). A netem
  * distribution table needs 8 KB, for example. */

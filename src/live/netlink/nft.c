@@ -53,6 +53,14 @@ static void put_be32(struct nlmsghdr *m, uint16_t type, uint32_t value)
 	mnl_attr_put_u32(m, type, htonl(value));
 }
 
+void gn_nft_put_data(struct nlmsghdr *m, uint16_t type, const void *bytes, size_t len)
+{
+	struct nlattr *data = mnl_attr_nest_start(m, type);
+
+	mnl_attr_put(m, NFTA_DATA_VALUE, len, bytes);
+	mnl_attr_nest_end(m, data);
+}
+
 struct gn_msg_nests gn_nft_begin_expression(struct nlmsghdr *m, const char *name)
 {
 	struct nlattr *element = mnl_attr_nest_start(m, NFTA_LIST_ELEM);
@@ -80,9 +88,7 @@ static void put_equals(struct nlmsghdr *m, const void *bytes, size_t len)
 
 	put_be32(m, NFTA_CMP_SREG, NFT_REG_1);
 	put_be32(m, NFTA_CMP_OP, NFT_CMP_EQ);
-	struct nlattr *data = mnl_attr_nest_start(m, NFTA_CMP_DATA);
-	mnl_attr_put(m, NFTA_DATA_VALUE, len, bytes);
-	mnl_attr_nest_end(m, data);
+	gn_nft_put_data(m, NFTA_CMP_DATA, bytes, len);
 	gn_msg_end_nests(m, x);
 }
 
@@ -141,15 +147,25 @@ void gn_nft_queue(struct gn_nl_batch *b)
 	gn_nft_queue_marker(b, NFNL_MSG_BATCH_END, switch_chain.error);
 }
 
+int gn_nft_install(struct gn_nl_batch *b, struct gn_err *err)
+{
+	GN_CLEANUP(gn_close_p) int netfilter = -1;
+	const int r = gn_nl_open(NETLINK_NETFILTER, &netfilter, err);
+
+	if (r)
+		return r;
+	gn_nl_use(b, netfilter);
+	gn_nft_queue(b);
+	return gn_nl_flush(b, err);
+}
+
 /* Load @port into register 1. */
 static void put_port(struct nlmsghdr *m, uint16_t port)
 {
 	struct gn_msg_nests x = gn_nft_begin_expression(m, "immediate");
 
 	put_be32(m, NFTA_IMMEDIATE_DREG, NFT_REG_1);
-	struct nlattr *data = mnl_attr_nest_start(m, NFTA_IMMEDIATE_DATA);
-	mnl_attr_put_u16(m, NFTA_DATA_VALUE, htons(port));
-	mnl_attr_nest_end(m, data);
+	gn_nft_put_data(m, NFTA_IMMEDIATE_DATA, &(uint16_t){ htons(port) }, sizeof(port));
 	gn_msg_end_nests(m, x);
 }
 

@@ -18,6 +18,9 @@
 /* Queue the rule for switches. @b must have a NETLINK_NETFILTER socket in their namespace. */
 void gn_nft_queue(struct gn_nl_batch *b);
 
+/* Install that rule in the current network namespace. The empty batch @b is left without a socket. */
+int gn_nft_install(struct gn_nl_batch *b, struct gn_err *err);
+
 /*
  * Queue the transaction that lets a server at the local IPv4 address @ip listen on the UDP and TCP port @to,
  * while its clients in the same namespace use the port @from. The rules rewrite each packet, which recent
@@ -34,3 +37,6 @@ void gn_nft_queue_marker(struct gn_nl_batch *b, uint16_t type, const char *error
 struct nlmsghdr *gn_nft_request(struct gn_nl_batch *b, uint8_t family, uint16_t message, const char *error);
 /* Begin an expression of a rule, which gn_msg_end_nests() ends. */
 struct gn_msg_nests gn_nft_begin_expression(struct nlmsghdr *m, const char *name);
+
+/* Append the attribute @type, whose value is @bytes. */
+void gn_nft_put_data(struct nlmsghdr *m, uint16_t type, const void *bytes, size_t len);

@@ -25,10 +25,7 @@ static struct ifinfomsg *put_link_header(struct nlmsghdr *m, uint32_t index, uin
 {
 	struct ifinfomsg *i = mnl_nlmsg_put_extra_header(m, sizeof(*i));
 
-	i->ifi_family = AF_UNSPEC;
-	i->ifi_index = (int)index;
-	i->ifi_flags = flags;
-	i->ifi_change = flags;
+	*i = (struct ifinfomsg){ .ifi_index = (int)index, .ifi_flags = flags, .ifi_change = flags };
 	return i;
 }
 
@@ -119,23 +116,23 @@ void gn_msg_enslave(struct nlmsghdr *m, uint32_t index, uint32_t master)
 	mnl_attr_put_u32(m, IFLA_MASTER, master);
 }
 
-static void put_ipv4_settings(struct nlmsghdr *m, bool forwarding)
+static struct gn_msg_nests begin_ipv4_settings(struct nlmsghdr *m)
 {
 	struct nlattr *family = mnl_attr_nest_start(m, AF_INET);
-	struct nlattr *settings = mnl_attr_nest_start(m, IFLA_INET_CONF);
 
-	mnl_attr_put_u32(m, IPV4_DEVCONF_FORWARDING, forwarding);
-	mnl_attr_put_u32(m, IPV4_DEVCONF_RP_FILTER, 0);
-	mnl_attr_put_u32(m, IPV4_DEVCONF_SEND_REDIRECTS, 0);
-	mnl_attr_nest_end(m, settings);
-	mnl_attr_nest_end(m, family);
+	return (struct gn_msg_nests){ family, mnl_attr_nest_start(m, IFLA_INET_CONF) };
 }
 
 void gn_msg_settings(struct nlmsghdr *m, uint32_t index, bool forwarding, bool ipv6)
 {
 	new_link(m, index, 0);
 	struct nlattr *spec = mnl_attr_nest_start(m, IFLA_AF_SPEC);
-	put_ipv4_settings(m, forwarding);
+	const struct gn_msg_nests ipv4 = begin_ipv4_settings(m);
+
+	mnl_attr_put_u32(m, IPV4_DEVCONF_FORWARDING, forwarding);
+	mnl_attr_put_u32(m, IPV4_DEVCONF_RP_FILTER, 0);
+	mnl_attr_put_u32(m, IPV4_DEVCONF_SEND_REDIRECTS, 0);
+	gn_msg_end_nests(m, ipv4);
 	if (ipv6) {
 		struct nlattr *family = mnl_attr_nest_start(m, AF_INET6);
 
@@ -180,10 +177,10 @@ static void new_neighbor(struct nlmsghdr *m, uint8_t family, uint32_t index, uin
 	m->nlmsg_type = RTM_NEWNEIGH;
 	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
 	struct ndmsg *n = mnl_nlmsg_put_extra_header(m, sizeof(*n));
-	n->ndm_family = family;
-	n->ndm_ifindex = (int)index;
-	n->ndm_state = state;
-	n->ndm_flags = flags;
+
+	*n = (struct ndmsg){
+		.ndm_family = family, .ndm_ifindex = (int)index, .ndm_state = state, .ndm_flags = flags
+	};
 	mnl_attr_put(m, NDA_LLADDR, 6, mac);
 }
 
@@ -320,10 +317,7 @@ void gn_msg_address(struct nlmsghdr *m, uint32_t index, uint32_t ip, uint8_t bit
 	m->nlmsg_type = RTM_NEWADDR;
 	m->nlmsg_flags = NLM_F_CREATE | NLM_F_EXCL;
 	struct ifaddrmsg *a = mnl_nlmsg_put_extra_header(m, sizeof(*a));
-	a->ifa_family = AF_INET;
-	a->ifa_prefixlen = bits;
-	a->ifa_scope = RT_SCOPE_UNIVERSE;
-	a->ifa_index = index;
+	*a = (struct ifaddrmsg){ .ifa_family = AF_INET, .ifa_prefixlen = bits, .ifa_index = index };
 	mnl_attr_put_u32(m, IFA_LOCAL, htonl(ip));
 	mnl_attr_put_u32(m, IFA_ADDRESS, htonl(ip));
 	mnl_attr_put_u32(m, IFA_FLAGS, IFA_F_NOPREFIXROUTE);
@@ -482,11 +476,10 @@ static void enable_ipv4_setting(struct nlmsghdr *m, uint32_t index, uint16_t set
 {
 	new_link(m, index, 0);
 	struct nlattr *spec = mnl_attr_nest_start(m, IFLA_AF_SPEC);
-	struct nlattr *family = mnl_attr_nest_start(m, AF_INET);
-	struct nlattr *settings = mnl_attr_nest_start(m, IFLA_INET_CONF);
+	const struct gn_msg_nests ipv4 = begin_ipv4_settings(m);
+
 	mnl_attr_put_u32(m, setting, 1);
-	mnl_attr_nest_end(m, settings);
-	mnl_attr_nest_end(m, family);
+	gn_msg_end_nests(m, ipv4);
 	mnl_attr_nest_end(m, spec);
 }
 
