@@ -75,7 +75,7 @@ static int create_port_map(const struct gn_topology *t, const struct gn_bridge_p
 		ips[n] = htonl(plan->entries[i].ip);
 		ports[n++] = (struct port){ plan->entries[i].index, ETH_HLEN + gn_link_mtu(t, end / 2) };
 	}
-	const int r = gn_bpf_map(BPF_MAP_TYPE_HASH, sizeof(*ports), n + 1, ret, err);
+	const int r = gn_bpf_map(BPF_MAP_TYPE_HASH, 0, sizeof(*ips), sizeof(*ports), n + 1, ret, err);
 
 	return r ? r : gn_bpf_fill(*ret, ips, ports, n, err);
 }

@@ -66,8 +66,8 @@ int gn_bpf_load(struct gn_bpf_program *p, const char *name, int *ret, struct gn_
 	return open_object(BPF_PROG_LOAD, &attr, "cannot load an eBPF program", ret, err);
 }
 
-static int create_map(enum bpf_map_type type, uint32_t flags, size_t key_size, size_t value_size,
-		      uint32_t entries, int *ret, struct gn_err *err)
+int gn_bpf_map(enum bpf_map_type type, uint32_t flags, size_t key_size, size_t value_size, uint32_t entries,
+	       int *ret, struct gn_err *err)
 {
 	union bpf_attr attr;
 
@@ -81,29 +81,9 @@ static int create_map(enum bpf_map_type type, uint32_t flags, size_t key_size, s
 	return open_object(BPF_MAP_CREATE, &attr, "cannot create an eBPF map", ret, err);
 }
 
-int gn_bpf_map(enum bpf_map_type type, size_t value_size, uint32_t entries, int *ret, struct gn_err *err)
-{
-	return create_map(type, 0, sizeof(uint32_t), value_size, entries, ret, err);
-}
-
-int gn_bpf_hash(size_t key_size, uint32_t entries, int *ret, struct gn_err *err)
-{
-	return create_map(BPF_MAP_TYPE_HASH, 0, key_size, sizeof(uint32_t), entries, ret, err);
-}
-
 int gn_bpf_array(size_t size, int *ret, struct gn_err *err)
 {
-	return gn_bpf_map(BPF_MAP_TYPE_ARRAY, size, 1, ret, err);
-}
-
-int gn_bpf_mmapable(size_t size, int *ret, struct gn_err *err)
-{
-	return create_map(BPF_MAP_TYPE_ARRAY, BPF_F_MMAPABLE, sizeof(uint32_t), size, 1, ret, err);
-}
-
-int gn_bpf_ring(size_t size, int *ret, struct gn_err *err)
-{
-	return create_map(BPF_MAP_TYPE_RINGBUF, 0, 0, 0, (uint32_t)size, ret, err);
+	return gn_bpf_map(BPF_MAP_TYPE_ARRAY, 0, sizeof(uint32_t), size, 1, ret, err);
 }
 
 static int access_array(int command, int map, const void *value, struct gn_err *err)

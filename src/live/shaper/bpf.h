@@ -50,16 +50,11 @@ void gn_bpf_emit(struct gn_bpf_program *p, const struct bpf_insn *code, size_t n
 /* Resolve the jump labels of @p and load it into the kernel as a tc classifier program. */
 int gn_bpf_load(struct gn_bpf_program *p, const char *name, int *ret, struct gn_err *err);
 
-/* Create an eBPF map with 4-byte keys. */
-int gn_bpf_map(enum bpf_map_type type, size_t value_size, uint32_t entries, int *ret, struct gn_err *err);
-/* Create an eBPF hash map with 4-byte values. */
-int gn_bpf_hash(size_t key_size, uint32_t entries, int *ret, struct gn_err *err);
+/* Create an eBPF map with the BPF_F_* @flags. The sizes are in bytes. */
+int gn_bpf_map(enum bpf_map_type type, uint32_t flags, size_t key_size, size_t value_size, uint32_t entries,
+	       int *ret, struct gn_err *err);
 /* Create an eBPF array map with one element of @size bytes. */
 int gn_bpf_array(size_t size, int *ret, struct gn_err *err);
-/* Create a one-element eBPF array map, at most one page large, that a process can mmap(). */
-int gn_bpf_mmapable(size_t size, int *ret, struct gn_err *err);
-/* Create an eBPF ring buffer. @size must be a power of two and a multiple of the page size. */
-int gn_bpf_ring(size_t size, int *ret, struct gn_err *err);
 /* Read the whole value of a one-element eBPF array map. */
 int gn_bpf_read(int map, void *value, struct gn_err *err);
 

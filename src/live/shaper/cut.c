@@ -314,7 +314,8 @@ static int create_address_map(struct gn_cut *c, const struct gn_topology *t, str
 	GN_CLEANUP(gn_address_keys_done) struct gn_address_keys all;
 
 	gn_address_keys_list(&all, t);
-	const int r = gn_bpf_hash(sizeof(*all.keys), all.n + 1, &c->addresses, err);
+	const int r = gn_bpf_map(BPF_MAP_TYPE_HASH, 0, sizeof(*all.keys), sizeof(*all.nodes), all.n + 1,
+				 &c->addresses, err);
 
 	return r ? r : gn_bpf_fill(c->addresses, all.keys, all.nodes, all.n, err);
 }
@@ -350,7 +351,6 @@ static int count_bits_of(const struct gn_topology *t)
 int gn_cut_new(const struct gn_topology *t, bool relays, struct gn_cut **ret, struct gn_err *err)
 {
 	struct gn_cut *c = gn_alloc(1, sizeof(*c));
-	int r;
 
 	*c = (struct gn_cut){ .n_links = t->n_links,
 			      .n_nodes = t->n_nodes,
@@ -364,13 +364,10 @@ int gn_cut_new(const struct gn_topology *t, bool relays, struct gn_cut **ret, st
 			      .ingress = -1,
 			      .egress = -1,
 			      .relay = -1 };
-	r = set_up(c, t, relays, err);
-	if (r) {
-		gn_cut_free(c);
-		return r;
-	}
-	*ret = c;
-	return 0;
+	const int r = set_up(c, t, relays, err);
+
+	*ret = r ? gn_cut_free(c) : c;
+	return r;
 }
 
 struct gn_cut *gn_cut_free(struct gn_cut *c)
@@ -438,9 +435,7 @@ int gn_cut_drops(const struct gn_cut *c, uint64_t *ret_partition, uint64_t *ret_
 	struct counters counters = { 0 };
 	const int r = gn_bpf_read(c->counters, &counters, err);
 
-	if (r)
-		return r;
 	*ret_partition = counters.partitioned;
 	*ret_down = counters.down;
-	return 0;
+	return r;
 }

@@ -209,15 +209,17 @@ static int attach(struct tap *t, bool on, struct gn_err *err)
 static int create_maps(struct tap *t, struct gn_err *err)
 {
 	const struct gn_tap_control control = { .start = t->o.start };
-	int r = gn_bpf_ring(GN_TAP_RING_SIZE, &t->base.maps.ring, err);
+	int r = gn_bpf_map(BPF_MAP_TYPE_RINGBUF, 0, 0, 0, GN_TAP_RING_SIZE, &t->base.maps.ring, err);
 
 	if (!r)
-		r = gn_bpf_mmapable(sizeof(control), &t->base.maps.control, err);
+		r = gn_bpf_map(BPF_MAP_TYPE_ARRAY, BPF_F_MMAPABLE, sizeof(uint32_t), sizeof(control), 1,
+			       &t->base.maps.control, err);
 	if (!r)
 		r = gn_bpf_write(t->base.maps.control, &control, err);
 	/* One scratch record per CPU; the elements of a per-CPU array are too small for large packets. */
 	return r ? r
-		 : gn_bpf_map(BPF_MAP_TYPE_ARRAY, ALIGN8(sizeof(struct gn_tap_record) + t->o.bytes + TAG),
+		 : gn_bpf_map(BPF_MAP_TYPE_ARRAY, 0, sizeof(uint32_t),
+			      ALIGN8(sizeof(struct gn_tap_record) + t->o.bytes + TAG),
 			      (uint32_t)get_nprocs_conf(), &t->scratch, err);
 }
 
