@@ -70,7 +70,7 @@ static int handle_report(struct batch *b, const struct gn_command_report *report
 	return 0;
 }
 
-static int on_packet(void *context, const struct gn_tap_record *r)
+static void on_packet(void *context, const struct gn_tap_record *r)
 {
 	struct batch *b = context;
 
@@ -78,7 +78,6 @@ static int on_packet(void *context, const struct gn_tap_record *r)
 	b->broadcasts +=
 		r->size >= 3 && (!memcmp(r->data, "\xff\xff\xff", 3) || !memcmp(r->data, "\x33\x33\xff", 3));
 	gn_trails_add(b->o->topology, b->trails, b->first, b->n, r);
-	return 0;
 }
 
 /* The cancel callback while pings run. */
@@ -114,10 +113,9 @@ static int watch(struct batch *b, struct gn_command_runners *runners, struct gn_
 /* Return a copy of the nodes without their containers, because an image need not have the program ping. */
 static struct gn_node *without_containers(const struct gn_topology *t)
 {
-	struct gn_node *nodes = gn_alloc(t->n_nodes, sizeof(*nodes));
+	struct gn_node *nodes = gn_memdup(t->nodes, t->n_nodes * sizeof(*nodes));
 
 	for (uint32_t v = 0; v < t->n_nodes; v++) {
-		nodes[v] = t->nodes[v];
 		if (nodes[v].program && nodes[v].program->container) {
 			nodes[v].program = NULL;
 			nodes[v].prepared = 0;

@@ -44,14 +44,13 @@ static void send_message(struct sending *s)
 	begin_message(s);
 }
 
-static int add_record(void *context, const struct gn_tap_record *r)
+static void add_record(void *context, const struct gn_tap_record *r)
 {
 	struct sending *s = context;
 
 	if (s->pack.len + sizeof(*r) + r->captured > GN_MESSAGE_MAX)
 		send_message(s);
 	gn_pack_bytes(&s->pack, r, sizeof(*r) + r->captured);
-	return 0;
 }
 
 static void send_records(struct gn_tap_server *server, uint32_t slot, bool is_last)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/in_flight.h"
 
-#include <string.h>
-
 #include "config/shape.h"
 #include "link/pair_rules.h"
 
@@ -114,7 +112,7 @@ static bool is_outside_window(const struct gn_in_flight *f, uint32_t number)
 	return f->first != f->next && number - f->first >= 2u * WINDOW_MAX;
 }
 
-static int handle_sent(struct gn_in_flight *f, const struct gn_tap_record *r)
+static void handle_sent(struct gn_in_flight *f, const struct gn_tap_record *r)
 {
 	struct gn_packet p = { .t = (int64_t)(r->t - f->start),
 			       .fate = GN_PACKET_LOST,
@@ -125,36 +123,38 @@ static int handle_sent(struct gn_in_flight *f, const struct gn_tap_record *r)
 			       .data = r->data };
 
 	if (!gn_capture_accept(f->capture, r->data, r->size, r->captured))
-		return 0;
+		return;
 	if (is_outside_window(f, r->number)) { /* its fate will never be known */
 		p.fate = GN_PACKET_IN_FLIGHT;
 		write_packet(f, &p);
-		return 0;
+		return;
 	}
 	extend_window(f, r->number);
 	p.data = gn_memdup(r->data, r->captured);
 	*at(f, r->number) = (struct gn_pending_packet){ .present = true, .packet = p };
-	return 0;
 }
 
-/* The callback for gn_tap_read(). */
-static int handle_record(void *context, const struct gn_tap_record *r)
+static void handle_arrival(struct gn_in_flight *f, const struct gn_tap_record *r)
 {
-	struct gn_in_flight *f = context;
-
-	if (r->size)
-		return handle_sent(f, r);
 	if (!is_held(f, r->number)) /* the filter rejected it */
-		return 0;
+		return;
 	struct gn_packet *p = &at(f, r->number)->packet;
 
 	if (p->direction != r->direction) /* an unrelated packet whose hash equals this number */
-		return 0;
+		return;
 	if (!p->copies++)
 		p->arrived = (int64_t)(r->t - f->start);
 	p->fate = GN_PACKET_ARRIVED;
 	f->reached[p->direction] = GN_MAX(f->reached[p->direction], p->t);
-	return 0;
+}
+
+/* The callback for gn_tap_read(). */
+static void handle_record(void *f, const struct gn_tap_record *r)
+{
+	if (r->size)
+		handle_sent(f, r);
+	else
+		handle_arrival(f, r);
 }
 
 /* Return whether a packet's fate is known. After .longest, every packet that is not queued has arrived.
@@ -184,10 +184,9 @@ int gn_in_flight_poll(struct gn_in_flight *f, struct gn_tap_reader *reader)
 {
 	/* Read the clock first, because packets that arrive during the read may be missed. */
 	f->last_poll = gn_now();
-	int r = gn_tap_read(reader, handle_record, f);
-
+	gn_tap_read(reader, handle_record, f);
 	settle(f);
-	return r < 0 ? r : gn_capture_flush(f->capture);
+	return gn_capture_flush(f->capture);
 }
 
 void gn_in_flight_end(struct gn_in_flight *f, bool drained)
@@ -199,9 +198,7 @@ void gn_in_flight_end(struct gn_in_flight *f, bool drained)
 			p->fate = GN_PACKET_IN_FLIGHT;
 		release(f, f->first);
 	}
-	free(f->reached);
-	free(f->held);
-	f->reached = NULL;
-	f->held = NULL;
+	free(gn_steal_ptr(&f->reached));
+	free(gn_steal_ptr(&f->held));
 	f->size = 0;
 }

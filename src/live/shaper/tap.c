@@ -154,25 +154,21 @@ void gn_tap_close(struct gn_tap_reader *r)
 	munmap((void *)r->produced, page + 2 * (size_t)GN_TAP_RING_SIZE);
 }
 
-int gn_tap_read(struct gn_tap_reader *r, gn_tap_callback *callback, void *context)
+void gn_tap_read(struct gn_tap_reader *r, void (*each)(void *context, const struct gn_tap_record *r),
+		 void *context)
 {
 	const uint8_t *data = (const uint8_t *)r->produced + sysconf(_SC_PAGESIZE);
 	const uint64_t end = __atomic_load_n(r->produced, __ATOMIC_ACQUIRE);
-	uint64_t at = *r->consumed;
-	int n = 0, result = 0;
 
-	while (at < end && result >= 0) {
+	for (uint64_t at = *r->consumed; at < end;) {
 		const uint8_t *head = data + (at & (GN_TAP_RING_SIZE - 1));
 		const uint32_t len = __atomic_load_n((const uint32_t *)(const void *)head, __ATOMIC_ACQUIRE);
 
 		if (len & BPF_RINGBUF_BUSY_BIT)
 			break;
-		if (!(len & BPF_RINGBUF_DISCARD_BIT)) {
-			result = callback(context, (const void *)(head + BPF_RINGBUF_HDR_SZ));
-			n++;
-		}
+		if (!(len & BPF_RINGBUF_DISCARD_BIT))
+			each(context, (const void *)(head + BPF_RINGBUF_HDR_SZ));
 		at += ALIGN8((len & ~BPF_RINGBUF_DISCARD_BIT) + BPF_RINGBUF_HDR_SZ);
 		__atomic_store_n(r->consumed, at, __ATOMIC_RELEASE);
 	}
-	return result < 0 ? result : n;
 }

@@ -93,9 +93,6 @@ int gn_tap_open(struct gn_tap_reader *r, struct gn_tap_maps ends, struct gn_err 
 /* Release the reader of a packet capture. A process that is about to exit need not call this function. */
 void gn_tap_close(struct gn_tap_reader *r);
 
-/* A callback that receives one packet capture record, which is valid only during the call. */
-typedef int gn_tap_callback(void *context, const struct gn_tap_record *r);
-
-/* Pass all pending packet capture records to @callback, in order. Return: the number of records, or the
- * first negative result of @callback. */
-int gn_tap_read(struct gn_tap_reader *r, gn_tap_callback *callback, void *context);
+/* Pass all pending packet capture records to @each, in order. A record is valid only during the call. */
+void gn_tap_read(struct gn_tap_reader *r, void (*each)(void *context, const struct gn_tap_record *r),
+		 void *context);

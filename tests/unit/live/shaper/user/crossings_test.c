@@ -185,13 +185,12 @@ static void start_machine(struct world *w, uint32_t here, const struct gn_topolo
 								     (const uint8_t[]){ 0, 1, 1, 0 } });
 }
 
-static int count_record(void *outcome, const struct gn_tap_record *r)
+static void count_record(void *outcome, const struct gn_tap_record *r)
 {
 	struct outcome *o = outcome;
 
 	o->captured += r->size ? r->t : 0;
 	o->captured_arrivals += !r->size;
-	return 0;
 }
 
 static void collect(struct world *w, struct machine *m)
