@@ -241,41 +241,31 @@ int gn_netem_queue(struct gn_nl_batch *b, uint32_t index, const struct gn_netem 
 
 /* ---- replies ---- */
 
-/* Copy an attribute if it has exactly @size bytes; otherwise leave @value unchanged. */
+/* Copy an attribute if it exists and has exactly @size bytes; otherwise leave @value unchanged. */
 static void copy_payload(const struct nlattr *attr, void *value, size_t size)
 {
-	if (mnl_attr_get_payload_len(attr) == size)
+	if (attr && mnl_attr_get_payload_len(attr) == size)
 		memcpy(value, mnl_attr_get_payload(attr), size);
 }
 
-static void parse_correlations(const struct nlattr *attr, struct gn_netem *n)
-{
-	struct tc_netem_corr c = { 0 };
-
-	copy_payload(attr, &c, sizeof(c));
-	n->correlation = c.delay_corr;
-	n->loss.correlation = c.loss_corr;
-	n->duplicate.correlation = c.dup_corr;
-}
-
-static void parse_rate(const struct nlattr *attr, struct gn_netem *n)
+static void parse_rate(const struct nlattr *const *options, struct gn_netem *n)
 {
 	struct tc_netem_rate rate = { 0 };
 
-	copy_payload(attr, &rate, sizeof(rate));
-	if (!n->rate) /* RATE64 takes precedence, in either order */
-		n->rate = rate.rate;
+	copy_payload(options[TCA_NETEM_RATE], &rate, sizeof(rate));
+	n->rate = rate.rate;
 	n->packet_overhead = rate.packet_overhead;
 	n->cell_size = rate.cell_size;
 	n->cell_overhead = rate.cell_overhead;
+	copy_payload(options[TCA_NETEM_RATE64], &n->rate, sizeof(n->rate)); /* it takes precedence */
 }
 
-static void parse_slot(const struct nlattr *attr, struct gn_netem *n)
+static struct gn_slot parse_slot(const struct nlattr *attr)
 {
 	struct tc_netem_slot slot = { 0 };
 
 	copy_payload(attr, &slot, sizeof(slot));
-	n->slot = (struct gn_slot){
+	return (struct gn_slot){
 		.min_delay = (gn_dur)slot.min_delay,
 		.max_delay = (gn_dur)slot.max_delay,
 		.mean = (gn_dur)slot.dist_delay,
@@ -305,67 +295,48 @@ static int parse_loss_model(const struct nlattr *attr, void *netem)
 	return MNL_CB_OK;
 }
 
-static int parse_option(const struct nlattr *attr, void *netem)
+static int index_option(const struct nlattr *attr, void *by_type)
 {
-	struct gn_netem *n = netem;
-	uint32_t ecn = 0;
+	const struct nlattr **options = by_type;
 
-	switch (mnl_attr_get_type(attr)) {
-	case TCA_NETEM_LATENCY64:
-		copy_payload(attr, &n->latency, sizeof(n->latency));
-		break;
-	case TCA_NETEM_JITTER64:
-		copy_payload(attr, &n->jitter, sizeof(n->jitter));
-		break;
-	case TCA_NETEM_CORR:
-		parse_correlations(attr, n);
-		break;
-	case TCA_NETEM_REORDER: /* same layout as struct tc_netem_reorder */
-		copy_payload(attr, &n->reorder, sizeof(n->reorder));
-		break;
-	case TCA_NETEM_CORRUPT: /* same layout as struct tc_netem_corrupt */
-		copy_payload(attr, &n->corrupt, sizeof(n->corrupt));
-		break;
-	case TCA_NETEM_LOSS:
-		return mnl_attr_parse_nested(attr, parse_loss_model, n);
-	case TCA_NETEM_RATE:
-		parse_rate(attr, n);
-		break;
-	case TCA_NETEM_RATE64:
-		copy_payload(attr, &n->rate, sizeof(n->rate));
-		break;
-	case TCA_NETEM_ECN:
-		copy_payload(attr, &ecn, sizeof(ecn));
-		n->ecn = ecn;
-		break;
-	case TCA_NETEM_SLOT:
-		parse_slot(attr, n);
-		break;
-	case NETEM_PRNG_SEED:
-		copy_payload(attr, &n->seed, sizeof(n->seed));
-		n->seeded = true;
-		break;
-	default:
-		break;
-	}
+	if (mnl_attr_get_type(attr) <= NETEM_PRNG_SEED)
+		options[mnl_attr_get_type(attr)] = attr;
 	return MNL_CB_OK;
 }
 
-static bool parse_options(const struct nlattr *options, struct gn_netem *n)
+static bool parse_options(const struct nlattr *all, struct gn_netem *n)
 {
-	const size_t len = mnl_attr_get_payload_len(options);
-	const char *payload = mnl_attr_get_payload(options);
+	const size_t len = mnl_attr_get_payload_len(all);
+	const char *payload = mnl_attr_get_payload(all);
+	const struct nlattr *options[NETEM_PRNG_SEED + 1] = { NULL };
+	struct tc_netem_corr correlation = { 0 };
 	struct tc_netem_qopt head;
+	uint32_t ecn = 0;
 
 	if (len < sizeof(head))
 		return false;
 	memcpy(&head, payload, sizeof(head));
-	*n = (struct gn_netem){ .limit = head.limit,
-				.loss.probability = head.loss,
-				.duplicate.probability = head.duplicate,
-				.gap = head.gap };
-	return mnl_attr_parse_payload(payload + sizeof(head), len - sizeof(head), parse_option, n) ==
-	       MNL_CB_OK;
+	mnl_attr_parse_payload(payload + sizeof(head), len - sizeof(head), index_option, options);
+	copy_payload(options[TCA_NETEM_CORR], &correlation, sizeof(correlation));
+	copy_payload(options[TCA_NETEM_ECN], &ecn, sizeof(ecn));
+	*n = (struct gn_netem){ .correlation = correlation.delay_corr,
+				.loss = { head.loss, correlation.loss_corr },
+				.duplicate = { head.duplicate, correlation.dup_corr },
+				.gap = head.gap,
+				.slot = parse_slot(options[TCA_NETEM_SLOT]),
+				.limit = head.limit,
+				.ecn = ecn,
+				.seeded = options[NETEM_PRNG_SEED] != NULL };
+	copy_payload(options[TCA_NETEM_LATENCY64], &n->latency, sizeof(n->latency));
+	copy_payload(options[TCA_NETEM_JITTER64], &n->jitter, sizeof(n->jitter));
+	copy_payload(options[NETEM_PRNG_SEED], &n->seed, sizeof(n->seed));
+	/* These two have the layout of struct tc_netem_reorder and struct tc_netem_corrupt. */
+	copy_payload(options[TCA_NETEM_REORDER], &n->reorder, sizeof(n->reorder));
+	copy_payload(options[TCA_NETEM_CORRUPT], &n->corrupt, sizeof(n->corrupt));
+	parse_rate(options, n);
+	if (options[TCA_NETEM_LOSS])
+		mnl_attr_parse_nested(options[TCA_NETEM_LOSS], parse_loss_model, n);
+	return true;
 }
 
 const struct nlattr *gn_netem_attribute(const struct nlmsghdr *m, uint16_t type, uint32_t *ret_index)

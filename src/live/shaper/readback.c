@@ -31,11 +31,10 @@ static int store_netem(const struct nlmsghdr *m, void *context)
 {
 	struct gn_readback *r = context;
 	struct gn_netem netem;
-	uint32_t index, slot;
+	uint32_t index;
+	const uint32_t slot =
+		gn_netem_parse(m, &index, &netem) ? readback_slot(r->shapes->t, index) : GN_NONE;
 
-	if (!gn_netem_parse(m, &index, &netem))
-		return 0;
-	slot = readback_slot(r->shapes->t, index);
 	if (slot != GN_NONE)
 		r->found[slot] = (struct gn_found_netem){ .present = true, .netem = netem };
 	return 0;
