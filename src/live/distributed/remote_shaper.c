@@ -70,15 +70,6 @@ struct remote_shaper {
 	bool awaited[]; /* by machine */
 };
 
-static void add_queue(struct gn_qdisc_counters *sum, const struct gn_qdisc_counters *c)
-{
-	sum->present = true;
-	sum->sent += c->sent;
-	sum->dropped += c->dropped;
-	sum->queued += c->queued;
-	sum->pair_dropped += c->pair_dropped;
-}
-
 static int on_answer(void *context, uint32_t from, const struct gn_channel_message *m,
 		     struct gn_err *err GN_UNUSED)
 {
@@ -89,7 +80,7 @@ static int on_answer(void *context, uint32_t from, const struct gn_channel_messa
 	while (u.left) {
 		gn_unpack_bytes(&u, &e, sizeof(e));
 		if (!u.bad && e.kind == QUEUE && e.index < gn_shapes_queues(s->base.t)) {
-			add_queue(&s->queues[e.index], &e.queue);
+			gn_qdisc_counters_add(&s->queues[e.index], &e.queue);
 		} else if (!u.bad && e.kind == PATH && s->base.paths && e.index < gn_pair_count(s->base.t)) {
 			s->base.paths[e.index].passed += e.path.passed;
 			s->base.paths[e.index].lost += e.path.lost;

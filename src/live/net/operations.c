@@ -170,17 +170,6 @@ int gn_network_verify(const struct gn_network *net, struct gn_err *err)
 	return net->shaper->ops->verify ? net->shaper->ops->verify(net->shaper, err) : 0;
 }
 
-static void add(struct gn_qdisc_counters *sum, const struct gn_qdisc_counters *c)
-{
-	sum->present |= c->present;
-	sum->sent += c->sent;
-	sum->dropped += c->dropped;
-	sum->pair_dropped += c->pair_dropped;
-	sum->queued += c->queued;
-	sum->overlimits += c->overlimits;
-	sum->requeues += c->requeues;
-}
-
 int gn_network_counters(const struct gn_network *net, struct gn_qdisc_counters *directions,
 			struct gn_qdisc_counters *ret_all, struct gn_err *err)
 {
@@ -193,7 +182,7 @@ int gn_network_counters(const struct gn_network *net, struct gn_qdisc_counters *
 		return gn_wrap(err, r, "cannot read the link counters");
 	*ret_all = (struct gn_qdisc_counters){ 0 };
 	for (uint32_t i = 0; i < gn_shapes_queues(t); i++)
-		add(ret_all, &queues[i]);
+		gn_qdisc_counters_add(ret_all, &queues[i]);
 	memcpy(directions, queues, 2 * (size_t)t->n_links * sizeof(*queues));
 	return 0;
 }

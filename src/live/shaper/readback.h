@@ -47,6 +47,17 @@ struct gn_qdisc_counters {
 	uint64_t pair_dropped; /* packets dropped before the queue by the loss of their pair of hosts */
 };
 
+static inline void gn_qdisc_counters_add(struct gn_qdisc_counters *sum, const struct gn_qdisc_counters *c)
+{
+	sum->present |= c->present;
+	sum->sent += c->sent;
+	sum->dropped += c->dropped;
+	sum->queued += c->queued;
+	sum->overlimits += c->overlimits;
+	sum->requeues += c->requeues;
+	sum->pair_dropped += c->pair_dropped;
+}
+
 /* Packet counts of a path between two hosts (see gn_pair_index()). A duplicated packet counts once. */
 struct gn_path_counters {
 	_Atomic uint64_t passed, lost;
