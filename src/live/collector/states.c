@@ -32,7 +32,8 @@ struct slot {
 enum phase { RUNNING, PAUSED, STOPPED };
 
 struct tracked_node {
-	uint32_t id, generation;
+	uint32_t id; /* must be first, for gn_compare_ids() */
+	uint32_t generation;
 	enum phase phase;
 	const struct gn_program *program;
 	const void *latest;		     /* the program that was last examined for a health check */
@@ -48,16 +49,9 @@ struct gn_live_states {
 	size_t n, cap;
 };
 
-static int compare_with_id(const void *id, const void *node)
-{
-	const uint32_t a = *(const uint32_t *)id, b = ((const struct tracked_node *)node)->id;
-
-	return (a > b) - (a < b);
-}
-
 static struct tracked_node *find(const struct gn_live_states *s, uint32_t id)
 {
-	return s && s->n ? bsearch(&id, s->nodes, s->n, sizeof(*s->nodes), compare_with_id) : NULL;
+	return s && s->n ? bsearch(&id, s->nodes, s->n, sizeof(*s->nodes), gn_compare_ids) : NULL;
 }
 
 static enum phase phase_of(const struct gn_node_process *p)

@@ -45,9 +45,7 @@ static int compare_next_hops(const void *a, const void *b)
 {
 	const struct next_hop *x = a, *y = b;
 
-	if (x->index != y->index)
-		return x->index < y->index ? -1 : 1;
-	return x->ip == y->ip ? 0 : x->ip < y->ip ? -1 : 1;
+	return gn_compare_ids(&x->index, &y->index) ?: gn_compare_ids(&x->ip, &y->ip);
 }
 
 /* Add one permanent neighbor entry per next hop, however many routes use it. */
@@ -74,9 +72,9 @@ static void queue_routes(struct builder *b, const struct gn_node *n)
 	for (uint32_t i = 0; i < n->n_routes; i++) {
 		const struct gn_route *r = &b->t->routes[n->first_route + i];
 		const struct next_hop hop = next_hop_of(b->t, n, r);
-		gn_msg_route(gn_nl_request(b->batch, "node %s: cannot add the route to %u.%u.%u.%u/%u",
-					   n->name, r->prefix >> 24, r->prefix >> 16 & 255,
-					   r->prefix >> 8 & 255, r->prefix & 255, r->bits),
+		const struct gn_ip to = gn_ip_from_u32(r->prefix, r->bits);
+		gn_msg_route(gn_nl_request(b->batch, "node %s: cannot add the route to %s", n->name,
+					   GN_PREFIX(&to)),
 			     &(struct gn_msg_route){ .prefix = r->prefix,
 						     .bits = r->bits,
 						     .index = hop.index,

@@ -99,10 +99,9 @@ static int choose(const struct gn_network *net, uint32_t node, const struct gn_c
 
 static int compare_inodes(const void *pa, const void *pb)
 {
-	const uint32_t a = ((const struct gn_tcp_socket *)pa)->diag.idiag_inode;
-	const uint32_t b = ((const struct gn_tcp_socket *)pb)->diag.idiag_inode;
+	const struct gn_tcp_socket *a = pa, *b = pb;
 
-	return (a > b) - (a < b);
+	return gn_compare_ids(&a->diag.idiag_inode, &b->diag.idiag_inode);
 }
 
 /* Disconnect the descriptor @number of a process if it is one of the sockets. The copy is examined instead of

@@ -13,9 +13,7 @@ static int by_far_ends(const void *a, const void *b)
 {
 	const struct place *x = a, *y = b;
 
-	if (x->far_ends != y->far_ends)
-		return x->far_ends > y->far_ends ? -1 : 1;
-	return (x->node > y->node) - (x->node < y->node);
+	return gn_compare_ids(&y->far_ends, &x->far_ends) ?: gn_compare_ids(&x->node, &y->node);
 }
 
 static uint32_t place_of(const struct gn_topology *t, uint32_t direction, bool has_wire)

@@ -25,7 +25,7 @@ static int compare_owners(const void *pa, const void *pb, void *topology)
 	const uint32_t a = *(const uint32_t *)pa, b = *(const uint32_t *)pb;
 	const uint32_t x = owner_of(topology, a) + 1, y = owner_of(topology, b) + 1;
 
-	return x != y ? (x > y) - (x < y) : (a > b) - (a < b);
+	return gn_compare_ids(&x, &y) ?: gn_compare_ids(&a, &b);
 }
 
 /* Apply the queues from *@next on that are in one namespace, and advance *@next beyond them. */
