@@ -8,7 +8,6 @@
 
 #include "live/faults/injector.h"
 #include "live/faults/programs.h"
-#include "live/node/sandbox/sandbox.h"
 #include "topo/operation.h"
 #include "util/printable.h"
 

@@ -7,7 +7,6 @@
 
 #include "live/faults/files.h"
 #include "live/faults/injector.h"
-#include "live/node/program/process.h"
 
 #define CRASH_TIMEOUT (10 * GN_SEC) /* how long `until: done` waits for an expected crash */
 

@@ -8,7 +8,6 @@
 #include "live/roles/start.h"
 #include "report/commands.h"
 #include "report/remarks.h"
-#include "store/gaps.h"
 #include "util/printable.h"
 #include "util/save.h"
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "live/shaper/shapes.h"
 
-#include <string.h>
-
 #include "live/netlink/request.h"
 
 static void put(struct gn_shapes *s, uint32_t direction, const struct gn_shape *shape)

@@ -12,7 +12,6 @@
 #include "live/netlink/nft.h"
 #include "topo/dns.h"
 #include "topo/hosts.h"
-#include "topo/new_addresses.h"
 #include "util/privileges.h"
 #include "util/spawn.h"
 
