@@ -131,17 +131,16 @@ static bool is_first_on_lan(const struct gn_bridge_plan *p, const struct gn_topo
 static int add_entries_of(struct gn_bridge_plan *p, const struct gn_topology *t, const struct gn_node *n,
 			  struct gn_err *err)
 {
-	for (uint32_t k = 0; k < n->n_ports; k++) {
+	int r = 0;
+
+	for (uint32_t k = 0; !r && k < n->n_ports; k++) {
 		const struct gn_port *port = &t->ports[n->first_port + k];
 		const uint32_t b = bridge_behind(p, t, n, k);
 
-		if (b == GN_NONE || !is_first_on_lan(p, t, n, k))
-			continue;
-		int r = add_path(p, t, b, gn_link_ifindex(port->link, !port->end), n->ip, err);
-		if (r)
-			return r;
+		if (b != GN_NONE && is_first_on_lan(p, t, n, k))
+			r = add_path(p, t, b, gn_link_ifindex(port->link, !port->end), n->ip, err);
 	}
-	return 0;
+	return r;
 }
 
 static int fill(struct gn_bridge_plan *p, const struct gn_topology *t, struct gn_err *err)

@@ -22,8 +22,7 @@ void gn_build_queue_hooks(struct builder *b, uint32_t link, int end)
 
 	if (!has_filters(b, link, end))
 		return;
-	gn_build_link_name(b, link, name);
-	snprintf(what, sizeof(what), "%s: cannot add a clsact qdisc", name);
+	snprintf(what, sizeof(what), "%s: cannot add a clsact qdisc", gn_build_link_name(b, link, name));
 	gn_hooks_queue(b->batch, b->t->n_links, gn_link_ifindex(link, end), what);
 }
 

@@ -136,10 +136,7 @@ static int disable_offloads(struct builder *b, uint32_t link, int end, struct gn
 		r = gn_offload_disable(&b->offload, b->batch->fd, interface, err);
 	if (!r && gn_rstp_may_use_ovs(b->t, b->t->links[link].node[!end]))
 		r = gn_offload_disable_checksums(b->batch->fd, interface, err);
-	if (!r)
-		return 0;
-	gn_build_link_name(b, link, name);
-	return gn_wrap(err, r, "%s", name);
+	return r ? gn_wrap(err, r, "%s", gn_build_link_name(b, link, name)) : 0;
 }
 
 int gn_build_queue_end(struct builder *b, uint32_t link, int end, struct gn_err *err)

@@ -4,6 +4,7 @@
 #include "live/net/builder.h"
 #include "live/net/daemons/ovs.h"
 #include "live/net/rstp.h"
+#include "util/json_fields.h"
 
 #define PATH_COST "2" /* the cost of a veth in kernel bridges, so both kinds choose the same tree */
 
@@ -11,24 +12,17 @@
  * delay. */
 enum { MAX_AGE_MIN = 6, MAX_AGE_MAX = 28 };
 
-/* The following functions take ownership of their JSON arguments, and propagate NULL (out of memory). */
+/* The following functions take ownership of their JSON arguments, except for the transaction @all. */
 
-static json_t *append(json_t *array, json_t *value)
-{
-	if (json_array_append_new(array, value) == 0)
-		return array;
-	json_decref(array);
-	return NULL;
-}
-
-/* Append an insert operation to the transaction *@all. Return: a reference to the new row. */
-static json_t *insert(json_t **all, const char *table, json_t *row)
+/* Append an insert operation to the transaction @all. Return: a reference to the new row. */
+static json_t *insert(json_t *all, const char *table, json_t *row)
 {
 	char name[32];
 
-	snprintf(name, sizeof(name), "row%zu", json_array_size(*all));
-	*all = append(*all, json_pack("{ss ss ss so}", "op", "insert", "table", table, "uuid-name", name,
-				      "row", row));
+	snprintf(name, sizeof(name), "row%zu", json_array_size(all));
+	gn_json_add(
+		all, NULL,
+		json_pack("{ss ss ss so}", "op", "insert", "table", table, "uuid-name", name, "row", row));
 	return json_pack("[ss]", "named-uuid", name);
 }
 
@@ -60,7 +54,7 @@ static json_t *port_settings(const struct gn_topology *t, uint32_t node, uint32_
 }
 
 /* A trunk port without a VLAN list passes all frames unchanged. */
-static json_t *insert_port(json_t **all, const struct gn_topology *t, uint32_t node, uint32_t k)
+static json_t *insert_port(json_t *all, const struct gn_topology *t, uint32_t node, uint32_t k)
 {
 	const struct gn_setup *s = &t->ethernet->setups[node];
 	const struct gn_interface *i = &s->interfaces[k];
@@ -70,7 +64,7 @@ static json_t *insert_port(json_t **all, const struct gn_topology *t, uint32_t n
 	char name[IFNAMSIZ];
 
 	for (uint32_t n = 0; n < i->n_trunk; n++)
-		trunks = append(trunks, json_integer(i->trunk[n]));
+		gn_json_add(trunks, NULL, json_integer(i->trunk[n]));
 	gn_rstp_port_name(i, name);
 	json_t *interface = insert(all, "Interface", json_pack("{ss}", "name", name));
 
@@ -82,7 +76,7 @@ static json_t *insert_port(json_t **all, const struct gn_topology *t, uint32_t n
 
 /* The bridge's internal port is unused. Without it, Open vSwitch keeps looking for the interface, and each
  * lookup makes the kernel run modprobe. */
-static json_t *insert_internal_port(json_t **all, const char *name)
+static json_t *insert_internal_port(json_t *all, const char *name)
 {
 	json_t *interface = insert(all, "Interface", json_pack("{ss ss}", "name", name, "type", "internal"));
 	json_t *settings = map_of(json_pack("[[ss]]", "rstp-enable", "false"));
@@ -117,22 +111,22 @@ static json_t *bridge_settings(const struct gn_topology *t, const struct gn_brid
 				setting("rstp-transmit-hold-count", 10)));
 }
 
-static json_t *insert_bridge(json_t **all, const struct gn_topology *t, const struct gn_bridge *b)
+static json_t *insert_bridge(json_t *all, const struct gn_topology *t, const struct gn_bridge *b)
 {
 	json_t *ports = json_array();
 	char name[IFNAMSIZ];
 
 	for (uint32_t k = 0; k < t->nodes[b->node].n_ports; k++)
-		ports = append(ports, insert_port(all, t, b->node, k));
+		gn_json_add(ports, NULL, insert_port(all, t, b->node, k));
 	gn_bridge_ifname(b, name);
-	ports = append(ports, insert_internal_port(all, name));
+	gn_json_add(ports, NULL, insert_internal_port(all, name));
 	return insert(all, "Bridge",
 		      json_pack("{ss ss sb so so}", "name", name, "datapath_type", "netdev", "rstp_enable",
 				true, "ports", set_of(ports), "other_config", bridge_settings(t, b)));
 }
 
-/* Return the OVSDB transaction that adds the topology's RSTP switches to an empty Open vSwitch database,
- * or NULL if out of memory. The caller owns the result.
+/* Return the OVSDB transaction that adds the topology's RSTP switches to an empty Open vSwitch database.
+ * The caller owns the result.
  *
  * Disable the flow cache: cached flows would survive a topology change and relearn stale MAC locations. */
 static json_t *rstp_transaction(const struct gn_topology *t, const struct gn_bridge_plan *plan)
@@ -144,8 +138,8 @@ static json_t *rstp_transaction(const struct gn_topology *t, const struct gn_bri
 
 	for (uint32_t i = 0; i < plan->n_bridges; i++)
 		if (gn_rstp_uses_ovs(t, plan->bridges[i].node))
-			bridges = append(bridges, insert_bridge(&all, t, &plan->bridges[i]));
-	json_decref(insert(&all, "Open_vSwitch",
+			gn_json_add(bridges, NULL, insert_bridge(all, t, &plan->bridges[i]));
+	json_decref(insert(all, "Open_vSwitch",
 			   json_pack("{so so}", "bridges", set_of(bridges), "other_config", settings)));
 	return all;
 }

@@ -107,16 +107,17 @@ static inline bool gn_build_is_switch(const struct builder *b, uint32_t link, in
 	return gn_bridges(b->t->nodes[b->t->links[link].node[end]].kind);
 }
 
-/* Size of a buffer for gn_build_link_name(), in bytes. */
-#define GN_LINK_NAME_MAX 192
+enum { GN_LINK_NAME_MAX = 192 };
 
-/* Format the name of a link for error messages: "link A - B". */
-static inline void gn_build_link_name(const struct builder *b, uint32_t link, char name[GN_LINK_NAME_MAX])
+/* Format the name of a link for error messages: "link A - B". Return: @name. */
+static inline const char *gn_build_link_name(const struct builder *b, uint32_t link,
+					     char name[GN_LINK_NAME_MAX])
 {
 	const uint32_t *ends = b->t->links[link].node;
 
 	snprintf(name, GN_LINK_NAME_MAX, "link %s - %s", b->t->nodes[ends[0]].name,
 		 b->t->nodes[ends[1]].name);
+	return name;
 }
 
 /* Queue a netlink request that makes the interface @index a port of the bridge b->plan.bridges[@bridge].

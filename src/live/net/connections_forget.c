@@ -22,7 +22,6 @@
 
 enum {
 	ATTEMPTS = 10,
-	LOOPBACK = 1,	 /* interface index */
 	ROUTE_METRIC = 1 /* tells the temporary routes from those of the node's own addresses */
 };
 
@@ -39,7 +38,7 @@ struct sweep {
 
 static uint32_t interface_of(const struct gn_tcp_socket *s)
 {
-	return s->diag.id.idiag_if ? s->diag.id.idiag_if : LOOPBACK;
+	return s->diag.id.idiag_if ? s->diag.id.idiag_if : GN_LOOPBACK;
 }
 
 static int compare_peers(const void *pa, const void *pb)

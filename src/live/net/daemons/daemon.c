@@ -17,7 +17,6 @@
 #include "util/printable.h"
 #include "util/privileges.h"
 #include "util/reaper.h"
-#include "util/save.h"
 #include "util/spawn.h"
 
 /* How a daemon exited. The init process writes this to shared memory; read it after that process has
@@ -64,11 +63,9 @@ static _Noreturn void exec_daemon(const struct gn_daemon_job *job, int output)
 					  .capabilities = o->capabilities,
 					  .capability_use = GN_CAPS_AMBIENT };
 	struct gn_err err;
-	sigset_t none;
 
 	set_up_fds(o, output);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	sigprocmask(SIG_SETMASK, GN_SIGSET(0), NULL);
 	umask(022);
 	if (gn_confine_process(&c, &err) < 0) {
 		dprintf(STDERR_FILENO, "cannot set the user and capabilities: %s\n", err.text);

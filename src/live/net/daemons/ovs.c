@@ -154,13 +154,6 @@ static int start_switch(struct gn_daemons *daemons, int netns, const struct gn_d
 	return gn_daemon_start(daemons, &o, ret, err);
 }
 
-static int monitor_ports(const struct gn_ovs *o, const struct gn_cancel_check *waiter, struct gn_err *err)
-{
-	json_t *what = json_pack("[s n {s{s[s]}}]", GN_OVS_DATABASE, "Port", "columns", "rstp_status");
-
-	return call(o->monitor, "monitor", what, waiter, NULL, err);
-}
-
 int gn_ovs_start(struct gn_daemons *daemons, int netns, json_t *transaction,
 		 const struct gn_cancel_check *waiter, struct gn_ovs **ret, struct gn_err *err)
 {
@@ -175,7 +168,9 @@ int gn_ovs_start(struct gn_daemons *daemons, int netns, json_t *transaction,
 	if (!r)
 		r = connect_to(database, "db.sock", waiter, &o->monitor, err);
 	if (!r)
-		r = monitor_ports(o, waiter, err);
+		r = call(o->monitor, "monitor",
+			 json_pack("[s n {s{s[s]}}]", GN_OVS_DATABASE, "Port", "columns", "rstp_status"),
+			 waiter, NULL, err);
 	if (!r)
 		r = call(o->database, "transact", json_incref(transaction), waiter, NULL, err);
 	if (!r)
