@@ -83,12 +83,9 @@ int gn_virtual_kernel_find(const char *release, char **ret, struct gn_err *err)
 	return gn_fail(err, -ENOENT, "virtual time needs an x86-64 machine");
 #endif
 	for (size_t i = 0; i < GN_ARRAY_LEN(dirs); i++) {
-		char *path = find_in(dirs[i], release);
-
-		if (path) {
-			*ret = path;
+		*ret = find_in(dirs[i], release);
+		if (*ret)
 			return 0;
-		}
 	}
 	char buffer[PATH_MAX];
 	GN_CLEANUP(gn_free_p) char *script = NULL;

@@ -135,11 +135,9 @@ int gn_vm_check_path(const char *absolute_path, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *real = resolve(absolute_path);
 
-	const char *own = guest_private_dir(real);
-
 	/* The guest resolves symbolic links itself, and those in /proc have other targets there. */
-	if (!own)
-		own = guest_private_dir(absolute_path);
+	const char *own = guest_private_dir(real) ?: guest_private_dir(absolute_path);
+
 	return own ? gn_fail(err, -EINVAL,
 			     "%s is not accessible from the guest kernel, which has "
 			     "its own %s; choose another directory",
@@ -274,26 +272,21 @@ static char *own_arguments(const struct gn_vm_options *o, bool has_file)
 		has_file ? " ubd0=/proc/self/fd/4" : "");
 }
 
-static int start_kernel(const struct gn_vm_options *o, int channel, int console, struct gn_vm *vm,
-			struct gn_err *err)
+static int start_kernel(const struct gn_vm_options *o, int channel, struct gn_vm *vm, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *kernel = NULL;
 	GN_CLEANUP(gn_free_p) char *init = NULL;
 	GN_CLEANUP(gn_close_p) int file = -1;
-	const char *dir = NULL;
-	uint64_t mib = 0;
 	int r = o->has_virtual_time ? gn_virtual_kernel_find(o->release, &kernel, err)
 				    : find_kernel(&kernel, err);
 
 	r = r < 0 ? r : program_path(o, &init, err);
-	r = r < 0 ? r : choose_memory(o, &mib, &dir, err);
+	r = r < 0 ? r : choose_memory(o, &vm->memory_mib, &vm->memory_dir, err);
 	r = r < 0 ? r : open_file(o, &file, err);
 	if (r < 0)
 		return r;
-	vm->memory_dir = dir;
-	vm->memory_mib = mib;
-	GN_CLEANUP(gn_free_p) char *memory = gn_format("mem=%lluM", (unsigned long long)mib);
-	GN_CLEANUP(gn_free_p) char *tmpdir = gn_format("TMPDIR=%s", dir);
+	GN_CLEANUP(gn_free_p) char *memory = gn_format("mem=%lluM", (unsigned long long)vm->memory_mib);
+	GN_CLEANUP(gn_free_p) char *tmpdir = gn_format("TMPDIR=%s", vm->memory_dir);
 	GN_CLEANUP(gn_free_p) char *own = own_arguments(o, file >= 0);
 	const char *const command[] = {
 		kernel, memory, init, "root=/dev/root", "rw", "quiet",
@@ -310,7 +303,7 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 		.command = (char *const *)command,
 		.environment = environment,
 		.channel = channel,
-		.console = console,
+		.console = vm->console,
 		.file = file,
 		.cpu = o->has_virtual_time ? gn_virtual_kernel_choose_cpu(&vm->cpu_claim) : -1,
 		.uid = o->uid,
@@ -324,29 +317,25 @@ static int start_kernel(const struct gn_vm_options *o, int channel, int console,
 int gn_vm_start(const struct gn_vm_options *o, struct gn_vm **ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_close_p) int console = memfd_create("gossipnet-console", MFD_CLOEXEC);
-	GN_CLEANUP(gn_close_p) int guest_end = -1;
-	struct gn_vm *vm = gn_alloc(1, sizeof(*vm));
-	int ends[2], r;
+	int ends[2];
 
-	if (console < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
-		free(vm);
+	if (console < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return gn_fail(err, -errno, "cannot create the guest kernel's console and channel: %m");
-	}
-	guest_end = ends[1];
-	vm->cpu_claim = -1;
-	r = gn_channel_new(ends[0], QUEUE_MAX, &vm->channel, err);
+	GN_CLEANUP(gn_close_p) int guest_end = ends[1];
+	struct gn_vm *vm = gn_alloc(1, sizeof(*vm));
+
+	*vm = (struct gn_vm){ .console = gn_steal_fd(&console), .cpu_claim = -1 };
+	int r = gn_channel_new(ends[0], QUEUE_MAX, &vm->channel, err);
+
 	if (r == 0) {
 		gn_channel_set_serial(vm->channel, GN_SERIAL_HOST);
-		r = start_kernel(o, guest_end, console, vm, err);
+		r = start_kernel(o, guest_end, vm, err);
 	}
 	if (r < 0) {
-		gn_channel_free(vm->channel);
-		gn_close_p(&vm->cpu_claim);
-		free(vm);
+		gn_vm_free(vm);
 		return gn_wrap(err, r, "guest");
 	}
 	vm->started = gn_now();
-	vm->console = gn_steal_fd(&console);
 	*ret = vm;
 	return 0;
 }
