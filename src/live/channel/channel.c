@@ -196,10 +196,8 @@ static ssize_t put(const struct gn_channel *c, const void *data, size_t len)
 int gn_channel_flush(struct gn_channel *c, struct gn_err *err)
 {
 	for (size_t len; (len = sendable(c)) > 0;) {
-		ssize_t n = put(c, c->out + c->out_start, len);
+		const ssize_t n = TEMP_FAILURE_RETRY(put(c, c->out + c->out_start, len));
 
-		if (n < 0 && errno == EINTR)
-			continue;
 		if (n == 0 || (n < 0 && errno == EAGAIN))
 			return 0;
 		if (n < 0) {
@@ -285,31 +283,25 @@ static int fill(struct gn_channel *c, struct gn_err *err)
 		c->in_end -= c->in_start;
 		c->in_start = 0;
 	}
-	for (;;) {
-		ssize_t n = get(c, c->in + c->in_end, INPUT_SIZE - c->in_end);
+	const ssize_t n = TEMP_FAILURE_RETRY(get(c, c->in + c->in_end, INPUT_SIZE - c->in_end));
 
-		if (n > 0) {
-			c->in_end += (size_t)n;
-			c->unacked += (size_t)n;
-			send_ack(c);
-			return 1;
-		}
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0 && errno == EAGAIN)
-			return 0;
+	if (n < 0 && errno == EAGAIN)
+		return 0;
+	if (n <= 0) {
 		c->closed = true;
 		return fail_closed(err);
 	}
+	c->in_end += (size_t)n;
+	c->unacked += (size_t)n;
+	send_ack(c);
+	return 1;
 }
 
 /* At the host's end, handle an acknowledgment from the guest. Return: INTERNAL or -EBADMSG. */
 static int handle_ack(struct gn_channel *c, const void *data, size_t len, struct gn_err *err)
 {
-	struct gn_unpack u;
-
-	gn_unpack_init(&u, data, len);
-	size_t acked = gn_unpack_u32(&u);
+	struct gn_unpack u = { .at = data, .left = len };
+	const size_t acked = gn_unpack_u32(&u);
 
 	if (u.bad || c->serial != GN_SERIAL_HOST || acked > c->in_flight)
 		return gn_fail(err, -EBADMSG,

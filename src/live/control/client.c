@@ -277,7 +277,6 @@ static bool list_own_run(const char *run, struct gn_running **ret, size_t *ret_n
 int gn_running_find(const char *run, struct gn_running_found *ret, struct gn_err *err)
 {
 	GN_CLEANUP(gn_free_p) char *dir = directory_of(run);
-	const struct gn_running *found;
 	struct gn_running *runs;
 	size_t n;
 	int r = list_own_run(run, &runs, &n) ? 0 : gn_running_list(&runs, &n, err);
@@ -286,9 +285,8 @@ int gn_running_find(const char *run, struct gn_running_found *ret, struct gn_err
 		return r;
 	const struct names names = { runs, n };
 
-	found = choose(&names, run, dir, false);
-	if (!found)
-		found = choose(&names, run, dir, true);
+	const struct gn_running *found = choose(&names, run, dir, false) ?: choose(&names, run, dir, true);
+
 	if (found) {
 		ret->guest = found->guest;
 		ret->distributed = found->machines;

@@ -86,10 +86,8 @@ static void write_name(FILE *f, const char *text, size_t n)
 
 int gn_entry_write_link(FILE *f, const char *link, struct gn_err *err)
 {
-	const char *at = find_separator(link, ',');
+	const char *at = find_separator(link, ',') ?: find_separator(link, '-');
 
-	if (!at)
-		at = find_separator(link, '-');
 	if (!at || at == link || !at[1] || (*at == '-' && find_separator(at + 1, '-')))
 		return gn_fail(err, -EINVAL,
 			       "invalid link \"%s\": write its two ends as A-B, or as "

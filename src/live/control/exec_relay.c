@@ -8,7 +8,6 @@
 #include <termios.h>
 
 #include "live/control/client.h"
-#include "store/reader.h"
 #include "util/loop.h"
 #include "util/spawn.h"
 
@@ -156,12 +155,8 @@ static int handle_messages(struct relay *x, struct gn_err *err)
 	struct gn_channel_message m;
 	int r = 0;
 
-	while (!x->over && r >= 0) {
-		r = gn_channel_next(x->channel, &m, NULL);
-		if (r <= 0)
-			break;
+	while (!x->over && r >= 0 && (r = gn_channel_next(x->channel, &m, NULL)) > 0)
 		r = handle_message(x, &m, err);
-	}
 	return r < 0 ? gn_fail(err, -EPIPE, "the run ended while the command was still running") : 0;
 }
 

@@ -192,23 +192,6 @@ static int measure(const struct probe *p, struct gn_probe_sent *sent, struct gn_
 
 /* ---- the measurement ---- */
 
-static int report(const struct probe *p, const struct gn_probe_sent *sent,
-		  const struct gn_probe_arrivals *arrivals, struct gn_probe_report *ret, struct gn_err *err)
-{
-	struct gn_path path;
-	int r = gn_path_measure(sent, arrivals->list, arrivals->n, &path, err);
-
-	if (r == 0)
-		*ret = (struct gn_probe_report){ .from = p->from,
-						 .to = p->to,
-						 .size = p->flow.size,
-						 .interval = p->flow.interval,
-						 .refused = arrivals->refused,
-						 .unsent = sent->n_refused,
-						 .path = path };
-	return r;
-}
-
 int gn_probe_path(const char *run, const char *from, const char *to, const struct gn_probe_flow *flow,
 		  struct gn_probe_report *ret, struct gn_err *err)
 {
@@ -227,8 +210,15 @@ int gn_probe_path(const char *run, const char *from, const char *to, const struc
 	if (getrandom(&p.flow.id, sizeof(p.flow.id), 0) != sizeof(p.flow.id))
 		return gn_fail(err, -errno, "cannot get random numbers for the probe: %m");
 	r = measure(&p, &sent, &arrivals, err);
-	if (r == 0)
-		r = report(&p, &sent, &arrivals, ret, err);
+	if (r == 0) {
+		*ret = (struct gn_probe_report){ .from = from,
+						 .to = to,
+						 .size = flow->size,
+						 .interval = flow->interval,
+						 .refused = arrivals.refused,
+						 .unsent = sent.n_refused };
+		r = gn_path_measure(&sent, arrivals.list, arrivals.n, &ret->path, err);
+	}
 	free(arrivals.list);
 	return r;
 }

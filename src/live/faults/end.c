@@ -25,16 +25,6 @@ static void record_if_unpublished(struct gn_live_faults *c, uint32_t e, gn_time 
 			detail, GN_ACTION_APPLIED);
 }
 
-/* Record the unpublished events. This must wait for the end of the run, because a paused origin may
- * resume. */
-static void record_unpublished(struct gn_live_faults *c)
-{
-	const int64_t now = elapsed(c);
-
-	for (uint32_t e = 0; e < gn_collector_end_of_events(c->o.collector); e++)
-		record_if_unpublished(c, e, (gn_time)now);
-}
-
 /* Record the packets dropped by partitions and downed links, if the run had such faults. */
 static int write_drops(struct gn_live_faults *c, struct gn_err *err)
 {
@@ -113,7 +103,11 @@ int gn_live_faults_end_nodes(struct gn_live_faults *c, struct gn_err *err)
 
 int gn_live_faults_end(struct gn_live_faults *c, struct gn_err *err)
 {
-	record_unpublished(c);
+	const gn_time now = (gn_time)elapsed(c);
+
+	/* This must wait for the end of the run, because a paused origin may resume. */
+	for (uint32_t e = 0; e < gn_collector_end_of_events(c->o.collector); e++)
+		record_if_unpublished(c, e, now);
 	warn_of_late_faults(c);
 	record_unreached(c);
 	gn_fault_log_end(c->log);

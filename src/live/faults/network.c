@@ -5,17 +5,12 @@
 #include "topo/load/warnings.h"
 #include "util/log.h"
 
-static uint32_t directions(const struct gn_topology *t)
-{
-	return 2 * t->n_links;
-}
-
 static void copy_shapes(struct gn_live_faults *c)
 {
 	const struct gn_topology *t = c->o.topology;
 
-	c->shapes = gn_alloc((directions(t) + 1), sizeof(*c->shapes));
-	for (uint32_t d = 0; d < directions(t); d++)
+	c->shapes = gn_alloc(2 * (size_t)t->n_links, sizeof(*c->shapes));
+	for (uint32_t d = 0; d < 2 * t->n_links; d++)
 		c->shapes[d] = t->links[d / 2].shape[d % 2];
 }
 

@@ -27,11 +27,9 @@ void gn_delays_init(struct gn_delays *d, const struct gn_topology *t)
 
 void gn_delays_done(struct gn_delays *d)
 {
-	free(d->samples);
-	free(d->changed);
+	free(gn_steal_ptr(&d->samples));
+	free(gn_steal_ptr(&d->changed));
 	free(gn_steal_ptr(&d->pairs));
-	d->samples = NULL;
-	d->changed = NULL;
 }
 
 /* Reservoir sampling, Algorithm R: J. S. Vitter, ACM TOMS 11(1), 1985. */

@@ -184,11 +184,9 @@ static void report_survivors(struct emulation *e)
 {
 	struct gn_err why;
 
-	for (uint32_t node = 0; !e->interrupted && node < e->t->n_nodes; node++) {
-		if (!gn_is_local(e->t, node) || gn_faults_check_crashed(e->faults, node, &why) == 0)
-			continue;
-		gn_emulation_fail(e, GN_FAILURE_SCHEDULE, why.text);
-	}
+	for (uint32_t node = 0; !e->interrupted && node < e->t->n_nodes; node++)
+		if (gn_faults_check_crashed(e->faults, node, &why) < 0)
+			gn_emulation_fail(e, GN_FAILURE_SCHEDULE, why.text);
 }
 
 /* Report what the nodes lacked on this machine. */

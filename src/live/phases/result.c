@@ -197,8 +197,7 @@ int gn_emulation_close_result(struct emulation *e, struct gn_err *err)
 		gn_store_meta_int(e->store, "ended_ns", (int64_t)(e->ended - e->start));
 		gn_store_meta(e->store, "ended_by", names[e->outcome.ending]);
 	}
-	int closed = gn_store_close(e->store, r == 0 ? err : NULL);
+	const int closed = gn_store_close(gn_steal_ptr(&e->store), r == 0 ? err : NULL);
 
-	e->store = NULL;
 	return r < 0 ? r : closed;
 }

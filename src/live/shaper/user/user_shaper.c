@@ -209,11 +209,8 @@ static int change_paths(struct gn_shaper *base, const uint32_t *pairs, uint32_t 
 	int r = 0;
 
 	for (uint32_t i = 0; !r && i < n; i++) {
-		struct gn_shape shape = shapes[i];
-
-		changes[i].pair = pairs[i];
-		changes[i].shape = gn_pair_shape_of(&shape);
-		r = send_tables(s, &shape, err);
+		changes[i] = (struct gn_path_change){ pairs[i], gn_pair_shape_of(&shapes[i]) };
+		r = send_tables(s, &shapes[i], err);
 	}
 	return r ? r : ask(s, GN_SHAPER_PATHS, 0, changes, n * sizeof(*changes), err);
 }
