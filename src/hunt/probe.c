@@ -102,7 +102,7 @@ static const char longest_pause[] =
 	" reply AS (SELECT t_ns, t_ns + latency_ns AS at FROM sent WHERE outcome = 'ok' AND t_ns >= ?1 AND"
 	"  (operation IS NOT 'read' OR NOT EXISTS (SELECT 1 FROM sent WHERE operation <> 'read')))"
 	" SELECT max(pause) FROM (SELECT t_ns, at - lag(at, 1, ?1) OVER (ORDER BY at) AS pause FROM reply)"
-	" HAVING max(t_ns) >= ?1 + 5e8";
+	" GROUP BY NULL HAVING max(t_ns) >= ?1 + 5e8";
 
 /* A client shows nothing if it has stopped, if it runs in the victim, or if the victim is its only server. */
 static bool is_witness(const struct probe *p, const struct gn_client_plan *c)

@@ -30,7 +30,7 @@ static const char *const alarms[] = {
 
 	"SELECT printf('%,d of %,d acknowledged writes were lost', sum(lost), sum(acknowledged))"
 	" || iif(sum(unverified) > 0, printf('; %,d could not be read back.', sum(unverified)), '.')"
-	" FROM durability WHERE lost IS NOT NULL HAVING sum(lost) > 0",
+	" FROM durability WHERE lost IS NOT NULL GROUP BY NULL HAVING sum(lost) > 0",
 
 	"SELECT printf(CASE property WHEN 'no_lost_writes' THEN 'Acknowledged writes were lost (%,d).'"
 	" WHEN 'no_invented_values' THEN 'Reads returned values that nobody had written (%,d).'"
@@ -46,17 +46,17 @@ static const char *const alarms[] = {
 
 	"SELECT printf('The program of %s crashed at %s%s.', target, duration(min(t_ns)),"
 	" iif(count(*) > 1, ', the first of ' || count(*) || ' crashes', '')) FROM action"
-	" WHERE " GN_ACTION_OUTCOME_SQL " = 'tolerated' HAVING count(*) > 0",
+	" WHERE " GN_ACTION_OUTCOME_SQL " = 'tolerated' GROUP BY NULL",
 
 	"SELECT 'Too many nodes claimed to be a leader for ' || duration(sum(until_ns - t_ns))"
 	" || iif(count(*) > 1, ' in total.', '.') FROM leadership WHERE leaders > expected AND certain"
-	" HAVING count(*) > 0",
+	" GROUP BY NULL",
 
 	"SELECT 'The service had not recovered by the end of the run for ' || count(DISTINCT client)"
 	" || iif(count(DISTINCT client) = 1, ' client', ' clients') || ', after an outage of at least '"
 	" || duration(max(until_ns - t_ns)) || '.' FROM outage WHERE NOT recovered AND ?1 = ''"
 	" AND NOT EXISTS (SELECT 1 FROM meta WHERE key = 'ended_by' AND value IN ('killed', 'interrupt'))"
-	" HAVING count(*) > 0",
+	" GROUP BY NULL",
 
 	"SELECT 'After \"' || title || '\", the nodes did not agree before '"
 	" || iif(?1 = '', 'the end of the run.', 'now.') FROM agreement"
@@ -74,14 +74,14 @@ static const char *const alarms[] = {
 
 	"SELECT printf('%,d of %,d acknowledged writes could not be read back; none of the others was lost.',"
 	" sum(unverified), sum(acknowledged)) FROM durability WHERE lost IS NOT NULL"
-	" HAVING sum(lost) = 0 AND sum(unverified) > 0",
+	" GROUP BY NULL HAVING sum(lost) = 0 AND sum(unverified) > 0",
 };
 
 /* A fault is expected to cause an outage or, in many stores, stale reads, so these are not alarms. */
 static const char *const outages[] = {
 	"SELECT printf('%,d %s stale%s, by up to %s%s.', count(*), iif(count(*) = 1, 'read was', 'reads were'), ?1,"
 	" duration(max(staleness_ns)), ' after \"' || title || '\"') FROM anomaly LEFT JOIN fault AS f ON f.id = fault"
-	" WHERE kind = 'stale_read' HAVING count(*) > 0",
+	" WHERE kind = 'stale_read' GROUP BY NULL",
 
 	"SELECT 'The registers were not linearizable.' FROM consistency WHERE property = 'linearizable' AND count > 0",
 
@@ -94,7 +94,7 @@ static const char *const outages[] = {
 	" || iif((o.client, o.t_ns) IN (SELECT client, t_ns FROM candidate), ' or another fault', '')"
 	" || iif(count(*) = 1, '', ', the longest of ' || count(*) || ?1) || '.'"
 	" FROM outage AS o JOIN client AS c ON c.id = o.client LEFT JOIN fault AS f ON f.id = o.fault"
-	" HAVING count(*) > 0",
+	" GROUP BY NULL",
 };
 
 static const char *const others[] = {
@@ -109,18 +109,18 @@ static const char *const others[] = {
 	" WHERE EXISTS (SELECT 1 FROM client) AND NOT EXISTS (SELECT 1 FROM outage)",
 
 	"SELECT printf('%,d of %,d requests failed%s.', sum(errors), sum(requests), ?1) FROM client_total"
-	" HAVING sum(requests) > 0",
+	" GROUP BY NULL HAVING sum(requests) > 0",
 
 	"SELECT printf('0 of %,d acknowledged writes were lost.', sum(acknowledged)) FROM durability"
-	" WHERE lost IS NOT NULL HAVING sum(lost) = 0 AND total(unverified) = 0",
+	" WHERE lost IS NOT NULL GROUP BY NULL HAVING sum(lost) = 0 AND total(unverified) = 0",
 
 	"SELECT 'The nodes agreed again at most ' || duration(max(after_ns)) || ' after a fault.'"
 	" FROM (SELECT outcome, after_ns FROM agreement UNION ALL SELECT outcome, after_ns FROM convergence)"
 	" WHERE outcome = 'agreed' AND NOT EXISTS (SELECT 1 FROM agreement WHERE outcome IN ('never', 'unknown'))"
-	" HAVING count(*) > 0",
+	" GROUP BY NULL",
 
 	"SELECT printf('%,d changes of state were recorded in %,d nodes%s.', count(*), count(DISTINCT node), ?1)"
-	" FROM state WHERE NOT EXISTS (SELECT 1 FROM client) HAVING count(*) > 0",
+	" FROM state WHERE NOT EXISTS (SELECT 1 FROM client) GROUP BY NULL",
 };
 
 static void sql_duration(sqlite3_context *context, int n GN_UNUSED, sqlite3_value **args)

@@ -130,16 +130,16 @@ static const char *const left_out[] = {
 	"SELECT 'Individual arrivals are omitted for ' || count(*) || ' of ' || (SELECT count(*) "
 	"FROM event) || ' events, which have only a coverage curve. The slowest events are "
 	"complete.' FROM temp.page_event WHERE NOT detailed AND place <= " CURVES_MAX
-	" AND EXISTS (SELECT 1 FROM arrival) HAVING count(*) > 0",
+	" AND EXISTS (SELECT 1 FROM arrival) GROUP BY NULL",
 	"SELECT 'The spread of ' || count(*) || ' of ' || (SELECT count(*) FROM event) || ' events is "
 	"omitted. The slowest events are included.' FROM temp.page_event WHERE NOT detailed AND place > " CURVES_MAX
-	" HAVING count(*) > 0",
+	" GROUP BY NULL",
 	"SELECT count(*) || ' of ' || (SELECT count(*) FROM node) || ' nodes are omitted. The first " NODES_MAX
 	" nodes and the nodes on the paths shown are included.' FROM node "
-	"WHERE id NOT IN temp.page_node HAVING count(*) > 0",
+	"WHERE id NOT IN temp.page_node GROUP BY NULL",
 	"SELECT 'Beliefs about ' || count(*) || ' members are omitted. Members that failed or were "
 	"declared dead take precedence.' FROM (SELECT DISTINCT subject FROM belief WHERE subject NOT IN " SUBJECTS
-	") HAVING count(*) > 0",
+	") GROUP BY NULL",
 	"SELECT 'The output of some commands is omitted. Commands that did not pass take "
 	"precedence.' WHERE (SELECT sum(length(output)) FROM command) > " OUTPUTS_MAX,
 	gn_html_timeline_omissions,

@@ -228,19 +228,20 @@ const char gn_html_timeline_omissions[] =
 	"SELECT printf('%,d of %,d', count(*), (SELECT count(*) FROM output)) || ' lines of output are "
 	"omitted. Lines around faults and outages take precedence, and the last " LAST_LINES
 	" lines of each program are included.' FROM output"
-	" WHERE rowid NOT IN temp.page_output HAVING count(*) > 0"
+	" WHERE rowid NOT IN temp.page_output GROUP BY NULL"
 	" UNION ALL SELECT 'States that change very often are shown at a lower resolution.'"
 	" WHERE (SELECT count(*) FROM state) > " ROWS_MAX
 	" UNION ALL SELECT 'Resources are shown at a lower resolution than they were sampled.'"
 	" WHERE (SELECT count(*) FROM resource) > " ROWS_MAX " UNION ALL SELECT 'Only the " LISTED_MAX
 	" longest of ' || count(*) || ' outages are "
-	"shown.' FROM outage HAVING count(*) > " LISTED_MAX " UNION ALL SELECT 'Only " LISTED_MAX
-	" of ' || count(*) || ' periods with too few or too many "
-	"leaders are shown.' FROM leadership HAVING count(*) > " LISTED_MAX
+	"shown.' FROM outage GROUP BY NULL HAVING count(*) > " LISTED_MAX
+	" UNION ALL SELECT 'Only " LISTED_MAX " of ' || count(*) || ' periods with too few or too many "
+	"leaders are shown.' FROM leadership GROUP BY NULL HAVING count(*) > " LISTED_MAX
 	" UNION ALL SELECT 'Only an even sample of the ' || count(*) || ' lost writes is "
-	"shown.' FROM lost_write HAVING count(*) > " LISTED_MAX " UNION ALL SELECT 'Only " WITNESSES_MAX
+	"shown.' FROM lost_write GROUP BY NULL HAVING count(*) > " LISTED_MAX
+	" UNION ALL SELECT 'Only " WITNESSES_MAX
 	" of ' || count(text) || ' witnesses are shown.' FROM anomaly"
-	" HAVING count(text) > " WITNESSES_MAX;
+	" GROUP BY NULL HAVING count(text) > " WITNESSES_MAX;
 
 /* ---- links over time ---- */
 

@@ -6,7 +6,7 @@
 #define STRING(x)  #x
 #define NUMBER(x)  STRING(x)
 #define SCHEMA	   NUMBER(GN_SCHEMA_VERSION)
-#define SQLITE_MIN 3030000 /* window functions: 3.25; FILTER on plain aggregates: 3.30 */
+#define SQLITE_MIN 3034000 /* the version of RHEL 9, which tests/interop/old-sqlite.sh tests */
 
 /* clang-format off */
 #define ANY(name)	   { #name, GN_COLUMN_ANY, "" }

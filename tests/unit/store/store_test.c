@@ -671,12 +671,12 @@ static void an_old_sqlite_is_refused(GN_UNUSED void **state)
 {
 	struct gn_err err = { "" };
 
-	assert_int_equal(gn_schema_check_sqlite(3030000, &err), 0);
+	assert_int_equal(gn_schema_check_sqlite(3034000, &err), 0);
 	assert_int_equal(gn_schema_check_sqlite(3040001, &err), 0);
-	assert_int_equal(gn_schema_check_sqlite(3029999, &err), -ENOTSUP);
+	assert_int_equal(gn_schema_check_sqlite(3033000, &err), -ENOTSUP);
 	assert_int_equal(gn_schema_check_sqlite(3024000, &err), -ENOTSUP);
 	assert_non_null(strstr(err.text, "SQLite 3.24.0 is too old"));
-	assert_non_null(strstr(err.text, "3.30"));
+	assert_non_null(strstr(err.text, "3.34"));
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
