@@ -142,10 +142,11 @@ static json_t *notes_to_json(const struct gn_trial_notes *n)
 {
 	const struct gn_pace *p = &n->pace;
 
-	return json_pack("{" NOTES_FORMAT " s[ss]}", "pace_ns", (json_int_t)p->start, (json_int_t)p->warm_up,
-			 (json_int_t)p->notice, (json_int_t)p->failover, (json_int_t)p->recovery, "futile",
-			 n->futile, "deposing", n->deposing, "invalid", n->is_invalid, "strained",
-			 n->is_strained, "roles", p->roles[0], p->roles[1]);
+	return json_pack("{" NOTES_FORMAT " sb s[ss]}", "pace_ns", (json_int_t)p->start,
+			 (json_int_t)p->warm_up, (json_int_t)p->notice, (json_int_t)p->failover,
+			 (json_int_t)p->recovery, "futile", n->futile, "deposing", n->deposing, "invalid",
+			 n->is_invalid, "strained", n->is_strained, "unread_assertion",
+			 n->has_unread_assertion, "roles", p->roles[0], p->roles[1]);
 }
 
 /* A worker of an older version sends no notes. */
@@ -163,6 +164,7 @@ static bool notes_from_json(json_t *json, struct gn_trial_notes *ret)
 
 	*ret = (struct gn_trial_notes){ p,	 (uint32_t)futile, (uint32_t)deposing,
 					invalid, strained,	   .digest = 0 };
+	ret->has_unread_assertion = json_is_true(json_object_get(json, "unread_assertion"));
 	for (int i = 0; i < GN_ROLES; i++)
 		gn_pace_set_role(&ret->pace, i,
 				 json_string_value(json_array_get(json_object_get(json, "roles"), (size_t)i))
