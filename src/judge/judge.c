@@ -23,10 +23,12 @@ static void compare_with_limit(const struct gn_check *c, const struct gn_measure
 {
 	const enum gn_metric_id metric = c->kind->metric;
 	const char *remark = *estimate->detail ? estimate->detail : estimate->unknown;
+	/* If the check names no number, a count would stand in its reason without a noun. */
+	const bool names_number = c->kind->phrase && (c->bound || c->kind->needs != GN_WITH_LIST_APPEND);
 	char text[GN_NUMBER_MAX];
 
 	e->margin = b->margin;
-	if (b->best > c->bound && !c->kind->phrase)
+	if (b->best > c->bound && !names_number)
 		gn_note(&e->violation, "%s", estimate->detail);
 	else if (b->best > c->bound)
 		gn_note(&e->violation, "%s%s%s%s", *estimate->unknown ? "at least " : "",

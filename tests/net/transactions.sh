@@ -32,6 +32,7 @@ has "one connection gives no evidence" "$(doubt $pg alone)" '^only 0 committed t
 same "the checks agree" "$(sql $pg/run.db 'SELECT outcome FROM grade' | xargs)" "passed failed passed unjudged"
 has "the summary has a line for each dependency" "$(<said)" '^  T2 read key [0-9]+ as \[.*\] before T[13] appended [0-9]+\.$'
 has "so has the explanation" "$(gn explain $pg)" '^> .* witness +db +T1 from app: ok after .*; T1 '
+has "the reason of the check begins with the anomaly" "$(<said)" '^ found: +write skew \(G2-item\): T1 '
 same "each witness of a write skew is a cycle with two rw" "$(sql $pg/run.db "SELECT DISTINCT sum(dependency = 'rw') > 1
 	FROM anomaly JOIN witness_transaction ON anomaly = id WHERE kind = 'G2-item' GROUP BY id")" 1
 gn export -q $pg --history elle -o edn && gn export -q $pg --history json -o json
