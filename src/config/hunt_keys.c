@@ -6,7 +6,7 @@
 #define FIELD(member) .offset = offsetof(struct gn_raw_hunt, member)
 
 /* clang-format off */
-static const char *const properties[] = { "crashes", "informed", "agreed", "served", "invented", "refused", "lost", "ready", NULL };
+static const char *const properties[] = { "crashes", "informed", "agreed", "served", "invented", "refused", "lost", "ready", "isolation", NULL };
 static const char *const triggers[] = { "write", "sync", "state", "acknowledged", "output", "none", NULL };
 const char *const gn_feedback_names[] = { "output", "states", "files", "coverage", "assertions", "none", NULL };
 
@@ -39,7 +39,7 @@ static const struct gn_key hunt_keys[] = {
 	{ "quiet", "time without faults at the end of each run, in which the cluster must recover", GN_TYPE_DURATION,
 	  FIELD(quiet), .min = GN_MSEC, .max = GN_RUN_MAX,
 	  .default_note = "a third of the duration, and longer to confirm a failure", .synonyms = "recovery settle" },
-	{ "ignore", "the default properties to leave out: crashes, informed, agreed, served, invented, refused, lost or ready", GN_TYPE_VALUES,
+	{ "ignore", "the default properties to leave out: crashes, informed, agreed, served, invented, refused, lost, ready or isolation", GN_TYPE_VALUES,
 	  FIELD(ignore), .choices = properties },
 };
 

@@ -592,7 +592,7 @@ const struct gn_schema gn_forget_schema = GN_SCHEMA("forget", forget_keys, gn_ra
 
 static const struct gn_key gossip_keys[] = {
 	{ "on", "the nodes that run the gossip process", GN_TYPE_REFERENCES, FIELD(gn_raw_gossip, on),
-	  .default_note = "all hosts" },
+	  .default_note = "all hosts without a program" },
 	{ "protocol", "gossip protocol; a value with a slash is the path of a protocol plugin", GN_TYPE_PROTOCOL,
 	  FIELD(gn_raw_gossip, protocol), .value = "push-pull", .synonyms = "type algorithm" },
 	{ "fanout", "number of peers that a node contacts in each period", GN_TYPE_UINT, FIELD(gn_raw_gossip, fanout),

@@ -7,7 +7,7 @@
 #include "util/util.h"
 
 #define MS	     ((int64_t)GN_MSEC)
-#define VALUE_MAX    (7 * 24 * 3600 * 1000) /* ms: the longest run */
+#define VALUE_MAX    (7 * 24 * 3600 * 1000) /* ms: a week */
 #define SATURATED_MS (INT64_MAX / 2 / MS)
 
 /* ---- parsing ---- */

@@ -38,7 +38,7 @@ static const struct {
 	{ GN_PROPERTY_INVENTED, GN_WITH_MODEL, GN_METRIC_INVENTED, "max_anomalies: 0, kind: invented" },
 	{ GN_PROPERTY_REFUSED, GN_WITH_MODEL, GN_METRIC_REFUSED,
 	  "max_anomalies: 0, kind: refused_but_applied" },
-	{ GN_PROPERTY_INVENTED, GN_WITH_LIST_APPEND, GN_METRIC_NOT_READ_COMMITTED,
+	{ GN_PROPERTY_ISOLATION, GN_WITH_LIST_APPEND, GN_METRIC_NOT_READ_COMMITTED,
 	  "isolation: read-committed" },
 	{ GN_PROPERTY_LOST, GN_WITH_VERIFY, GN_METRIC_LOST_WRITES, "max_lost_writes: 0" },
 };

@@ -15,6 +15,7 @@ enum gn_default_property {
 	GN_PROPERTY_REFUSED = 1 << 5,
 	GN_PROPERTY_LOST = 1 << 6,
 	GN_PROPERTY_READY = 1 << 7,
+	GN_PROPERTY_ISOLATION = 1 << 8,
 };
 
 #define GN_HUNT_MINORITY UINT32_MAX
