@@ -106,7 +106,7 @@ int gn_options_load(const struct gn_options *o, const char *file, enum gn_purpos
 		return r;
 	}
 	if (r < 0)
-		return gn_fail(err, r, "%s: %m", file);
+		return gn_fail(err, r, "%s: %s", file, strerror(-r));
 	for (uint32_t i = 0; i < (*ret)->n_warnings; i++)
 		gn_log(GN_LOG_WARNING, "%s", (*ret)->warnings[i]);
 	if (gn_blocked_links_warning(*ret, blocked))

@@ -143,12 +143,12 @@ uint32_t gn_sim_capture_sent(struct gn_sim_capture *c, uint32_t direction, const
 
 	if (!c->t->capture->links[direction / 2])
 		return 0;
-	if (gn_grow(&c->frames, c->n, &c->cap, sizeof(*c->frames))) {
+	uint8_t *data = gn_grow(&c->frames, c->n, &c->cap, sizeof(*c->frames)) ? NULL : calloc(1, size);
+
+	if (!data) {
 		c->no_memory = true;
 		return 0;
 	}
-	uint8_t *data = gn_alloc(1, size);
-
 	write_packet(c, f, ip ? ip : &whole, data);
 	if (!gn_capture_accept(c->file, data, size, size)) {
 		free(data);

@@ -21,5 +21,5 @@ bool gn_has_control(const char *text);
 bool gn_join_lines(char *text);
 
 /* Copy @text as one printable line: each unsafe character becomes an escape sequence of YAML, such as \n or
- * \x1b, and each character in @also gets a backslash. Return: a string that the caller frees, or NULL. */
+ * \x1b, and each character in @also gets a backslash. Return: a string that the caller frees. */
 char *gn_escape(const char *text, const char *also);

@@ -72,7 +72,7 @@ void gn_planning_command(struct gn_planning *p, const struct gn_field *written, 
 const char *gn_planning_command_text(struct gn_planning *p, const struct gn_field *written)
 {
 	const struct gn_field *items = written->items;
-	const char *text = items[0].text;
+	const char *text = written->n ? items[0].text : "";
 
 	for (uint32_t i = 1; i < written->n; i++)
 		text = gn_arena_format(&p->arena, "%s %s", text, items[i].text);
