@@ -49,7 +49,7 @@ void gn_print_help(void)
 
 	printf("Usage: gossipnet COMMAND [OPTIONS] ARGS\n\n"
 	       "Runs a cluster on an emulated network, injects faults, and measures outages, lost data and\n"
-	       "the spread of updates.\n");
+	       "the spread of updates. Checks consistency and isolation, hunts for bugs, and replays them exactly.\n");
 	for (const struct gn_command_row *c = gn_commands; c->help; c++) {
 		if (c == gn_commands || c->group != c[-1].group)
 			printf("\n%s:\n", headings[c->group]);

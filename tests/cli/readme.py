@@ -73,10 +73,13 @@ def anchors(page):
 
 
 broken = []
-for page in [*TOP.glob("*.md"), *TOP.glob("docs/**/*.md")]:
+for page in [*TOP.glob("*.md"), *TOP.glob("docs/**/*.md"), TOP / "topo/README.md"]:
     for path, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", prose(page)):
         target = page.parent / path if path else page
         if not target.exists() or anchor and anchor not in anchors(target):
             broken.append(f"{page.relative_to(TOP)}: {path}#{anchor}")
 case("every link and anchor resolves", not broken, broken)
+index = (TOP / "topo/README.md").read_text()
+unlisted = [path.name for path in TOP.glob("topo/*.yaml") if f"]({path.name})" not in index]
+case("the index of topo/ lists every example", not unlisted, unlisted)
 finish()
