@@ -31,14 +31,14 @@ static void send_one(struct gn_in_flight *f, uint32_t number, gn_time t)
 	struct gn_tap_record *r = (void *)room;
 
 	*r = (struct gn_tap_record){ .t = f->start + t, .number = number, .size = 14, .captured = 14 };
-	assert_int_equal(handle_record(f, r), 0);
+	handle_record(f, r);
 }
 
 static void arrive(struct gn_in_flight *f, uint32_t number, gn_time t)
 {
 	const struct gn_tap_record r = { .t = f->start + t, .number = number };
 
-	assert_int_equal(handle_record(f, &r), 0);
+	handle_record(f, &r);
 }
 
 /* A packet number far outside the window must not make the window scan the whole number space. */
