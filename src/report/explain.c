@@ -102,7 +102,7 @@ static int print(const void *options, FILE *f, struct gn_err *err)
 	static const char closing[] =
 		"SELECT 'Omitted entries: ' || group_concat(n || ' ' || source, ', ') || '. gossipnet explain -v shows"
 		" them, --all shows every record, and --from and --until choose the period.' FROM (SELECT source,"
-		" count(*) AS n FROM course WHERE weight > 1 AND NOT ? GROUP BY 1) HAVING count(*)"
+		" count(*) AS n FROM course WHERE weight > 1 AND NOT ? GROUP BY 1) GROUP BY NULL"
 		" UNION ALL SELECT text FROM course_note";
 	const struct gn_explain_options *o = options;
 	GN_CLEANUP(gn_db_close_p) sqlite3 *db = NULL;
