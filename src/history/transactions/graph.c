@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+/* Like GN_APPEND(), but without a call or zeroing for most elements, which would dominate the hot loops. */
+#define APPEND(array, n, cap) ((n) < (cap) ? &(array)[(n)++] : GN_APPEND(array, n, cap))
+
 void gn_txn_graph_init(struct gn_txn_graph *g, uint32_t n_transactions)
 {
 	*g = (struct gn_txn_graph){ n_transactions, gn_alloc(n_transactions, sizeof(*g->first_edge)),
@@ -18,7 +21,7 @@ void gn_txn_graph_done(struct gn_txn_graph *g)
 
 uint32_t gn_txn_graph_add_junction(struct gn_txn_graph *g)
 {
-	*GN_APPEND(g->first_edge, g->n_vertices, g->vertices_cap) = 0;
+	*APPEND(g->first_edge, g->n_vertices, g->vertices_cap) = 0;
 	return (uint32_t)g->n_vertices - 1;
 }
 
@@ -28,7 +31,7 @@ void gn_txn_graph_add_edge(struct gn_txn_graph *g, uint32_t from, struct gn_txn_
 		return;
 	edge.next = g->first_edge[from];
 	g->first_edge[from] = (uint32_t)g->n_edges;
-	*GN_APPEND(g->edges, g->n_edges, g->edges_cap) = edge;
+	*APPEND(g->edges, g->n_edges, g->edges_cap) = edge;
 }
 
 /* ---- the cycles that a level forbids ---- */
@@ -97,7 +100,7 @@ struct search {
 
 static void push(struct list *l, uint32_t item)
 {
-	*GN_APPEND(l->all, l->n, l->cap) = item;
+	*APPEND(l->all, l->n, l->cap) = item;
 }
 
 static bool is_transaction(const struct search *s, uint32_t state)
@@ -232,7 +235,7 @@ static void enter(struct search *s, uint32_t state)
 {
 	s->rank[state] = ++s->n_ranks;
 	push(&s->open, state);
-	*GN_APPEND(s->frames, s->n_frames, s->frames_cap) =
+	*APPEND(s->frames, s->n_frames, s->frames_cap) =
 		(struct frame){ state, s->g->first_edge[state / 2], s->n_ranks };
 }
 
@@ -256,28 +259,43 @@ static void close_component(struct search *s, uint32_t root)
 	s->open.n = first;
 }
 
+/* Follow the edges of @f up to the first that leads to an unvisited state. Return: that state, or NO_STATE.
+ */
+static uint32_t advance(const struct search *s, struct frame *f)
+{
+	struct frame at = *f;
+	uint32_t next = NO_STATE;
+
+	while (at.edge && next == NO_STATE) {
+		const struct gn_txn_edge *e = &s->g->edges[at.edge];
+
+		at.edge = e->next;
+		next = follow(s, at.state, e);
+		if (next != NO_STATE && s->rank[next]) {
+			at.low = GN_MIN(at.low, s->rank[next]);
+			next = NO_STATE;
+		}
+	}
+	*f = at;
+	return next;
+}
+
 static void find_components(struct search *s, uint32_t start)
 {
 	if (!s->rank[start])
 		enter(s, start);
 	while (s->n_frames) {
 		struct frame *top = &s->frames[s->n_frames - 1];
+		const uint32_t next = advance(s, top);
 
-		if (!top->edge) {
-			if (top->low == s->rank[top->state])
-				close_component(s, top->state);
-			if (--s->n_frames)
-				top[-1].low = GN_MIN(top[-1].low, top->low);
+		if (next != NO_STATE) {
+			enter(s, next);
 			continue;
 		}
-		const struct gn_txn_edge *e = &s->g->edges[top->edge];
-		const uint32_t next = follow(s, top->state, e);
-
-		top->edge = e->next;
-		if (next != NO_STATE && !s->rank[next])
-			enter(s, next);
-		else if (next != NO_STATE)
-			top->low = GN_MIN(top->low, s->rank[next]);
+		if (top->low == s->rank[top->state])
+			close_component(s, top->state);
+		if (--s->n_frames)
+			top[-1].low = GN_MIN(top[-1].low, top->low);
 	}
 }
 
@@ -318,8 +336,20 @@ static void search_done(struct search *s)
 		free(arrays[i]);
 }
 
+/* Store in @ret the components of the current pass, among the states whose rank is 0. Edges mostly lead to
+ * later transactions, so the search stays shallow and local if it begins with those. */
+static void narrow(struct search *s, struct list *ret)
+{
+	s->components = ret;
+	s->n_ranks = 0;
+	for (uint32_t v = s->g->n_transactions; v--;)
+		find_components(s, 2 * v);
+	memset(s->rank, 0xff, 2 * s->g->n_vertices * sizeof(*s->rank));
+	s->components = NULL;
+}
+
 /* Most transactions lie on no cycle, so the components of each order narrow the search for all weaker ones.
- * Edges mostly lead to later transactions, and the first search stays shallow if it begins with those. */
+ */
 void gn_txn_graph_find_cycles(const struct gn_txn_graph *g, struct gn_txn_findings *f)
 {
 	const struct pass *const end = passes + GN_ARRAY_LEN(passes);
@@ -327,22 +357,22 @@ void gn_txn_graph_find_cycles(const struct gn_txn_graph *g, struct gn_txn_findin
 	GN_CLEANUP(search_done)
 	struct search s = { g,
 			    f,
-			    end - 1,
-			    &components[GN_REAL_TIME_ORDER],
 			    .found_in = gn_alloc(g->n_vertices, sizeof(*s.found_in)),
 			    .spare = ALL_EXTRA_STEPS,
 			    .rank = gn_alloc(2 * g->n_vertices, sizeof(*s.rank)),
 			    .visits = gn_alloc(2 * g->n_vertices, sizeof(*s.visits)) };
 
-	for (uint32_t v = g->n_transactions; v--;)
-		find_components(&s, 2 * v);
-	memset(s.rank, 0xff, 2 * g->n_vertices * sizeof(*s.rank));
-	while (--s.pass > passes) {
-		s.components = &components[s.pass->order];
-		if (s.pass->cycles == ALL_CYCLES)
-			run_pass(&s, s.components + 1);
+	for (s.pass = end - 1; s.pass > passes; s.pass--) {
+		struct list *found = &components[s.pass->order];
+
+		if (s.pass->cycles != ALL_CYCLES)
+			continue;
+		narrow(&s, found);
+		for (size_t at = 0; s.pass->order != GN_ANY_ORDER && at < found->n; at += 1 + found->all[at])
+			for (uint32_t i = 1; i <= found->all[at]; i++)
+				s.rank[2 * found->all[at + i]] = 0;
 	}
-	for (s.components = NULL; s.pass < end; s.pass++)
+	for (; s.pass < end; s.pass++)
 		run_pass(&s, &components[s.pass->order]);
 	for (size_t i = 0; i < GN_ARRAY_LEN(components); i++)
 		free(components[i].all);
