@@ -8,8 +8,9 @@
   etcd    services/etcd.yaml: five members, a killed leader and a partition
   redis   services/redis.yaml: a cluster forms and detects the failure of a master
 
-With --load, busy loops compete with the runs from the same session, as a compiler would. To compare two
-versions, name the other one in the environment variable GN.
+With --load, busy loops compete with the runs from the same session, as a compiler would. With --cgroup,
+everything runs in a CPU cgroup without a limit, as in a container; that needs root. To compare two versions,
+name the other one in the environment variable GN.
 
 Each service also runs without shaping, to compare the verdicts. Root runs everything as the user nobody.
 `make deps-bench` installs the services. The exit status is 1 if a row fails.
@@ -21,6 +22,7 @@ import shutil
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 from networks import (TOP, Failed, Network, Report, Run, argument_parser, machine_cpu,  # noqa: E402
@@ -182,6 +184,24 @@ def outside_load(count):
             loop.wait()
 
 
+@contextlib.contextmanager
+def cpu_cgroup():
+    """Move this process into a new cgroup of the CPU controller, where autogroup scheduling has no effect."""
+    groups = dict(line.split(":", 2)[1:] for line in Path("/proc/self/cgroup").read_text().splitlines())
+    controllers = next((names for names in groups if "cpu" in names.split(",")), "")  # "" is cgroup v2
+    root = Path("/sys/fs/cgroup", controllers)
+    group = root / f"bench-{os.getpid()}"
+    group.mkdir()
+    try:
+        if not controllers and not (group / "cpu.weight").exists():
+            sys.exit(f"The CPU controller is not enabled in {root}/cgroup.subtree_control.")
+        (group / "cgroup.procs").write_text("0")
+        yield
+    finally:
+        (root / groups[controllers].lstrip("/") / "cgroup.procs").write_text("0")
+        group.rmdir()
+
+
 def main():
     parts = {"serf": serf, "busy": busy, "gossip": gossip, "etcd": etcd, "redis": redis}
     parser, report = argument_parser(__doc__, parts), Report()
@@ -189,8 +209,10 @@ def main():
     parser.add_argument("--redis", type=int, default=30, metavar="NODES", help="(default: %(default)s)")
     parser.add_argument("--shaped-only", action="store_true", help="skip the unshaped runs of Serf and Redis")
     parser.add_argument("--load", type=int, default=0, metavar="LOOPS", help="busy loops outside the nodes")
+    parser.add_argument("--cgroup", action="store_true", help="run in a CPU cgroup")
     parser.set_defaults(parts=[name for name in parts if name != "gossip"])
-    with outside_load(parser.parse_args().load):
+    arguments = parser.parse_args()
+    with cpu_cgroup() if arguments.cgroup else contextlib.nullcontext(), outside_load(arguments.load):
         run_parts(parser, parts, report)
     return not report.good
 
