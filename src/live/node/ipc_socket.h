@@ -63,7 +63,7 @@ struct gn_ipc {
 	/* The last received datagram. */
 	uint32_t from;	      /* source address, or 0 for a local message */
 	struct msghdr header; /* holds the kernel's receive timestamp */
-	union gn_timestamp_control control;
+	struct gn_timestamp_control control;
 	const uint8_t *gossip, *payload;
 	size_t gossip_size, size; /* lengths of the gossip and of the payload */
 };

@@ -17,9 +17,8 @@ int gn_socket_bind(uint32_t ip, uint16_t port);
 uint32_t gn_socket_drops(int fd);
 
 /* Room for the kernel's receive timestamp, if that is the only control message of a datagram. */
-union gn_timestamp_control {
-	struct cmsghdr header; /* for alignment */
-	uint8_t space[CMSG_SPACE(sizeof(struct timespec))];
+struct gn_timestamp_control {
+	_Alignas(struct cmsghdr) uint8_t space[CMSG_SPACE(sizeof(struct timespec))];
 };
 
 /* Return the timestamp of the received datagram @m (SO_TIMESTAMPNS, CLOCK_REALTIME), or 0 if it has none. */

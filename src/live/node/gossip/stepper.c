@@ -74,7 +74,7 @@ struct gn_stepper {
 	unsigned n_queued;
 	struct piggyback piggyback;
 	struct batch in, out;
-	union gn_timestamp_control control[RECEIVE_BATCH];
+	struct gn_timestamp_control control[RECEIVE_BATCH];
 };
 
 _Static_assert(SEND_BATCH <= RECEIVE_BATCH, "both use struct batch");

@@ -131,7 +131,7 @@ struct batch {
 	struct mmsghdr message[BATCH];
 	struct iovec part[BATCH];
 	struct gn_probe_datagram data[BATCH];
-	union gn_timestamp_control control[BATCH];
+	struct gn_timestamp_control control[BATCH];
 };
 
 struct receiver {
