@@ -28,11 +28,11 @@ has "it has read skew" "$(kinds $pg read-committed)" 'G-single( |$)'
 same "repeatable read is snapshot isolation" "$(levels $pg repeatable-read)" hhvvhvhv
 has "it has only write skew" "$(kinds $pg repeatable-read)" '^G2-item( G2-item-\w+)*$'
 same "serializable keeps every level" "$(levels $pg serializable)" hhhhhhhh
-has "one connection gives no evidence" "$(doubt $pg alone)" '^only 0 committed transactions overlapped'
+has "one connection gives no evidence" "$(doubt $pg alone)" '^only 0 committed transactions overtook'
 same "the checks agree" "$(sql $pg/run.db 'SELECT outcome FROM grade' | xargs)" "passed failed passed unjudged"
 has "the summary has a line for each dependency" "$(<said)" '^  T2 read key [0-9]+ as \[.*\] before T[13] appended [0-9]+\.$'
 has "so has the explanation" "$(gn explain $pg)" '^> .* witness +db +T1 from app: ok after .*; T1 '
-has "the reason of the check begins with the anomaly" "$(<said)" '^ found: +write skew \(G2-item\): T1 '
+has "the reason of the check begins with the anomaly" "$(<said)" '^  found: +write skew \(G2-item\): T1 '
 same "each witness of a write skew is a cycle with two rw" "$(sql $pg/run.db "SELECT DISTINCT sum(dependency = 'rw') > 1
 	FROM anomaly JOIN witness_transaction ON anomaly = id WHERE kind = 'G2-item' GROUP BY id")" 1
 gn export -q $pg --history elle -o edn && gn export -q $pg --history json -o json
@@ -99,7 +99,7 @@ same "a false abort is found" "$(levels drivers lying) $(kinds drivers lying)" "
 has "a doubled value is found" "$(kinds drivers doubling)" duplicated
 has "a reply that is no list prevents a pass" "$(levels drivers garbled) $(doubt drivers garbled)" '^u+ .*did not return a list'
 has "other steps are the fault of the driver" "$(levels drivers sorting) $(grep sorting said)" '^u+ .*does not repeat its steps'
-has "a queue in the driver is no concurrency" "$(doubt drivers serial)" '^only 0 committed transactions overlapped'
+has "a queue in the driver is no concurrency" "$(doubt drivers serial)" '^only 0 committed transactions overtook'
 same "without final reads, a commit may be lost" "$(levels drivers forgetful)" hhhhuuuu
 has "old data is no anomaly" "$(levels drivers used) $(doubt drivers used)" '^u+ .*start the service without data'
 has "real time does not hold with an unused replica that lags" "$(levels drivers lagging)" '^hhhhhh(uu|vv)$'

@@ -348,22 +348,24 @@ static struct commits count_commits(const struct gn_history *h, const bool *is_c
 static char *doubt_contention(const struct gn_checked_history *s)
 {
 	static const char remedy[] =
-		"raise the rate or the duration, lower \"keys\", or run more of them at once";
+		"raise the rate or the duration, lower \"keys\", run more of them at once, or add jitter to the links";
 	GN_CLEANUP(gn_free_p) bool *is_contended = find_contended(s->p);
 	const struct gn_history *h = &s->p->h;
 	struct commits n = count_commits(h, is_contended, INT64_MIN, INT64_MAX);
 
 	if (n.contended < FEW_CONFLICTS)
-		return gn_format("only %zu committed transactions overlapped on a key, and %d are needed; %s",
-				 n.contended, FEW_CONFLICTS, remedy);
+		return gn_format(
+			"only %zu committed transactions overtook another on a key, and %d are needed; %s",
+			n.contended, FEW_CONFLICTS, remedy);
 	for (const struct gn_recorded_fault *x = s->faults->all; x < s->faults->all + s->faults->n; x++) {
 		n = count_commits(h, is_contended, x->begin, x->end);
 		if (n.writers >= 3 * FEW_CONFLICTS && !n.contended)
-			return gn_format("no committed transactions overlapped on a key during \"%s\"; %s",
-					 x->title, remedy);
+			return gn_format(
+				"no committed transaction overtook another on a key during \"%s\"; %s",
+				x->title, remedy);
 		if (!count_commits(h, is_contended, x->begin, INT64_MAX).contended)
 			return gn_format(
-				"no committed transactions overlapped on a key after the start of \"%s\"",
+				"no committed transaction overtook another on a key after the start of \"%s\"",
 				x->title);
 	}
 	return NULL;
