@@ -54,11 +54,12 @@ static void read_cpus(struct gn_cpu_stats *f, const cpu_set_t *allowed)
 /* Read pressure stall information: "some avg10=.. avg60=.. avg300=.. total=<us>". Many kernels lack it. */
 static void read_pressure(struct gn_cpu_stats *f)
 {
-	GN_CLEANUP(gn_fclose_p) FILE *file = fopen("/proc/pressure/cpu", "re");
+	FILE *file = fopen("/proc/pressure/cpu", "re");
 	uint64_t us;
 
 	f->has_pressure =
 		file && fscanf(file, "some avg10=%*s avg60=%*s avg300=%*s total=%" SCNu64, &us) == 1;
+	gn_fclose_p(&file);
 	if (f->has_pressure)
 		f->pressure = us * GN_USEC;
 }
